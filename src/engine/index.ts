@@ -55,15 +55,15 @@ export type { RetentionRule } from './catalog/retention/retentionSlots';
 export { describeThawing, type SetHealth } from './catalog/setHealth';
 export { SetReader, type AssessedBackup } from './catalog/setReader';
 export { firstUnacknowledgedSequence, isAheadOfStream } from './config/fields/consumerSettings';
-export { describeChange, describeValue } from './config/fields/describeField';
+export { describeChange, describeQuantities, describeValue } from './config/fields/describeField';
 export { listSourceEdits } from './config/fields/listSourceEdits';
 export type { RestoreOverrides } from './config/fields/overrides';
 export { parseDuration, parseSize } from './config/fields/parseFieldQuantity';
 export { isExcludedConsumer, isExcludedProblem, type ConsumerExclusion } from './config/names/consumerExclusion';
 export { entityKey, parseEntityKey, type EntityName } from './config/names/entityKey';
+export { createOmissionCheck, isInExportScope } from './config/names/exportScope';
 export { findEntityNameProblem } from './config/names/entityName';
 export { originStreamNamesOf, relatedStreamName, selectNextBatch } from './config/names/origins';
-export { describeApplyMark } from './config/fields/applyMark';
 export { hasPlaceholderSubject } from './config/names/pausedSubject';
 export { hasLoadingSubject } from './util/loadingSubject';
 export { isProbeName, withoutProbes } from './config/names/probeName';
@@ -114,12 +114,13 @@ export {
   assessDryRun,
   assessExport,
   describePlan,
+  formatRejectedPlace,
   describeSafetyBackups,
   offerRecreation,
   toDryRunResult,
 } from './jobs/configuration/assessConfiguration';
 export { formatMessageCount } from './jobs/configuration/describeDeletions';
-export { canUndo } from './jobs/configuration/describeUndo';
+export { canUndo, describeUnreturnedMessages } from './jobs/configuration/describeUndo';
 export { assessDrift, listUnsavedConsumers, toDriftResult } from './jobs/configuration/assessDrift';
 export type { BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
 export type { BackupComparison, CompareBackupsRequest } from './jobs/configuration/compare/compareBackups';

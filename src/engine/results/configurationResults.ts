@@ -97,6 +97,8 @@ export interface PlannedChange {
   error?: PlainError;
   /** Absolute path of the file that the configuration was read from. Absent if the change does not come from a file. */
   file?: string;
+  /** Present if the server rejects the contents of `file`: the lines of the rejected fields that the file has, starting at 1. */
+  rejectedLines?: number[];
 }
 
 /** A stream or consumer without a file that the caller has named for deletion. */

@@ -96,10 +96,10 @@ function buildReviewButtons(page: PlanPage): PageButton[] {
 
 /** Builds the buttons for the first steps that the plan advises, or that bring back the streams, consumers and messages that it has deleted. */
 function buildAdviceButtons(page: PlanPage): PageButton[] {
-  const { plan, state, result } = page;
+  const { plan, state, result, unreturned = [] } = page;
   const toButtons = (holders: Parameters<typeof collectSteps>[0]) =>
     toStepButtons(collectSteps(holders).slice(0, maxAdviceButtons), plan.context);
-  if (state === 'applied') return toButtons([...(result?.deleted ?? []), ...(result?.applied ?? [])]);
+  if (state === 'applied') return toButtons([...unreturned, ...(result?.deleted ?? []), ...(result?.applied ?? [])]);
   if (state !== 'open') return [];
   return [
     ...toButtons([...listChanges(plan, 'create'), ...plan.problems, ...(plan.warnings ?? [])]),

@@ -36,6 +36,8 @@ export interface PlanEntry {
   part: PlanSection;
   /** For a deletion, a change without fields. */
   change: PlannedChange;
+  /** The file and lines that the server rejects. */
+  place?: string | undefined;
   /** The error, if applying the change failed. */
   error?: PlainError;
   /** The messages that applying the change has deleted. */
@@ -63,9 +65,13 @@ export function renderPlanEntries(entries: readonly PlanEntry[]): PageLine[] {
     const details = first === undefined ? [] : renderEntryDetails(first);
     const threshold = details.length === 0 ? minGroupSize.names : minGroupSize.details;
     return group.length < threshold
-      ? group.flatMap((entry) => [`  ${formatKindAndName(entry.change)}`, ...details])
+      ? group.flatMap((entry) => [`  ${withPlace(formatKindAndName(entry.change), entry)}`, ...details])
       : [`  ${formatGroupTitle(group, details.length > 0)}`, ...details, ...renderGroupNames(group)];
   });
+}
+
+function withPlace(name: string, { place }: PlanEntry): string {
+  return place === undefined ? name : `${name} (${place})`;
 }
 
 function formatGroupTitle(group: readonly PlanEntry[], hasDetails: boolean): string {
@@ -77,8 +83,8 @@ function formatGroupTitle(group: readonly PlanEntry[], hasDetails: boolean): str
 function renderGroupNames(group: readonly PlanEntry[]): string[] {
   const lines: string[] = [];
   let line = '';
-  for (const { change } of group) {
-    const name = formatItemName(change);
+  for (const entry of group) {
+    const name = withPlace(formatItemName(entry.change), entry);
     if (line !== '' && line.length + name.length + 2 > maxNameLineWidth) {
       lines.push(`${line},`);
       line = '';

@@ -2,6 +2,7 @@ import {
   confirmationsOf,
   createsEmptyStream,
   describeKnownServer,
+  formatRejectedPlace,
   listConfirmations,
   sumLossesByStream,
   type PlannedChange,
@@ -66,7 +67,7 @@ export function renderPlan(
 ): PageLine[] {
   const page = withoutEarlierAttempt(shown);
   const { plan, result } = page;
-  const entries = [...buildPlanEntries(page), ...buildDeletionEntries(page)];
+  const entries = [...buildPlanEntries(page, toRelativePath), ...buildDeletionEntries(page)];
   const unchanged = entries.filter(needsNoRemark).map(({ change }) => formatItemName(change));
   const notes = [
     ...(unchanged.length === 0 ? [] : [t('Unchanged: {0}.', formatFirstNames(unchanged, 3))]),
@@ -87,6 +88,7 @@ export function renderPlan(
     styled(selectSummaryStyle(page, entries), describePlanState(page, entries)),
     ...renderDeletionWarning(page).map((text) => styled('error', text)),
     ...renderPlanWarning(page),
+    ...(page.unreturned ?? []).map(({ text }) => styled('warning', `⚠ ${text}`)),
     ...(result?.saved === undefined
       ? []
       : [t('The previous configuration is saved in {0}.', toRelativePath(result.saved))]),
@@ -110,12 +112,15 @@ function needsNoRemark({ part, change }: PlanEntry): boolean {
 }
 
 /** Returns the style of the summary, which is a success only if the server stored every change as it was sent. */
-function selectSummaryStyle({ state, plan }: PlanPage, entries: readonly PlanEntry[]): LineStyle | undefined {
+function selectSummaryStyle(
+  { state, plan, unreturned = [] }: PlanPage,
+  entries: readonly PlanEntry[],
+): LineStyle | undefined {
   if (entries.some(({ part }) => part === 'failed')) return 'error';
   if (state !== 'applied') return undefined;
   const isIncomplete = ({ part, differences }: PlanEntry) =>
     part === 'refused' || part === 'notSent' || differences.length > 0;
-  return plan.problems.length > 0 || entries.some(isIncomplete) ? 'warning' : 'success';
+  return plan.problems.length + unreturned.length > 0 || entries.some(isIncomplete) ? 'warning' : 'success';
 }
 
 /** Returns the page without the result of a failed attempt if the user has since started another attempt. */
@@ -124,7 +129,7 @@ function withoutEarlierAttempt({ result, ...page }: PlanPage): PlanPage {
   return isResultObsolete ? page : { ...page, result };
 }
 
-function buildPlanEntries({ plan, result }: PlanPage): PlanEntry[] {
+function buildPlanEntries({ plan, result }: PlanPage, toRelativePath: (path: string) => string): PlanEntry[] {
   const applied = new Map(result?.applied.map((each) => [keyOf(each), each]));
   const failed = new Map(result?.failed.map((each) => [keyOf(each), each]));
   return plan.items.map(({ change }): PlanEntry => {
@@ -134,6 +139,7 @@ function buildPlanEntries({ plan, result }: PlanPage): PlanEntry[] {
     return {
       part,
       change,
+      place: formatRejectedPlace(change, toRelativePath),
       deleted: done?.deleted,
       differences: done?.differences ?? [],
       ...(error === undefined ? {} : { error }),
@@ -157,33 +163,35 @@ function keyOf({ stream, consumer }: { stream: string; consumer?: string }): str
   return JSON.stringify([stream, consumer]);
 }
 
-function describePlanState({ state, result }: PlanPage, entries: readonly PlanEntry[]): string {
+function describePlanState({ state, plan, result }: PlanPage, entries: readonly PlanEntry[]): string {
+  const counts = formatCounts(entries, plan.problems.length);
   switch (state) {
     case 'open':
-      if (result !== undefined) return t('Nothing was changed: {0}. Choose Apply to try again.', formatCounts(entries));
-      if (entries.length === 0) return t('There is nothing to apply.');
-      return t('{0}. Nothing has been sent.', capitalize(formatCounts(entries)));
+      if (result !== undefined) return t('Nothing was changed: {0}. Choose Apply to try again.', counts);
+      if (entries.length + plan.problems.length === 0) return t('There is nothing to apply.');
+      return t('{0}. Nothing has been sent.', capitalize(counts));
     case 'decided':
-      return t('{0}. Waiting for confirmation. Nothing has been sent.', capitalize(formatCounts(entries)));
+      return t('{0}. Waiting for confirmation. Nothing has been sent.', capitalize(counts));
     case 'applying':
-      return t('Applying: {0} …', formatCounts(entries));
+      return t('Applying: {0} …', counts);
     case 'cancelled':
       return result === undefined ? t('Canceled. Nothing was sent.') : t('Canceled. Nothing was changed.');
     case 'applied':
       return result?.applied.length === 0 &&
         !result.failed.some(({ isPartlyApplied }) => isPartlyApplied) &&
         !entries.some(({ part }) => part === 'deleted')
-        ? t('Not applied: {0}.', formatCounts(entries))
-        : t('Applied: {0}.', formatCounts(entries));
+        ? t('Not applied: {0}.', counts)
+        : t('Applied: {0}.', counts);
   }
 }
 
 /** Formats the number of entries in each section, such as `2 to create, 1 to update, 5 unchanged`. */
-function formatCounts(entries: readonly PlanEntry[]): string {
+function formatCounts(entries: readonly PlanEntry[], unusableCount: number): string {
   const counts = summaryOrder.flatMap((part) => {
     const count = entries.filter((entry) => entry.part === part).length;
     return count === 0 ? [] : [`${groupDigits(count)} ${sectionLabels[part].countLabel}`];
   });
+  if (unusableCount > 0) counts.push(t('{0} unusable', countOf(unusableCount, 'file')));
   return counts.length === 0 ? t('nothing') : counts.join(', ');
 }
 

@@ -51,7 +51,10 @@ describe('interactive configuration commands', () => {
       const running = prompts.run('backupConfiguration', { context });
       const text = await prompts.answerDialog(/^Overwrite 1 file with the configuration of prompted\?/);
       await running;
-      assert.match(text, /ORDERS: max_msgs is 100000 in the file and -1 on the server\.[^]*"undo" folder/);
+      assert.match(
+        text,
+        /ORDERS: max_msgs is 100,000 messages in the file and unlimited on the server\.[^]*"undo" folder/,
+      );
       assert.equal((await readDiff()).label, 'stream_ORDERS.json (live in prompted) ↔ file');
       assert.match(readFileSync(sample.path('config', 'stream_ORDERS.json'), 'utf8'), /"max_msgs": 100000/);
     });
@@ -64,6 +67,43 @@ describe('interactive configuration commands', () => {
       await pressPageButton('Apply (1)');
       await running;
       assert.equal((await sample.readOrders()).config.max_msgs, 100_000);
+    });
+
+    describe('of a row', () => {
+      const row = { context, stream: 'ORDERS', consumer: 'NEW' };
+      const read = (name: string) => readFileSync(sample.path('config', name), 'utf8');
+      beforeEach(async () => {
+        await writeFiles();
+        sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100000');
+        sample.editFile('stream_ORDERS_consumer_NEW.json', '"ack_wait": 30000000000', '"ack_wait": 60000000000');
+        rmSync(sample.path('config', 'stream_ORDERS_consumer_DISPATCH.json'));
+      });
+
+      it('writes only the file of a selected consumer', async () => {
+        const running = prompts.run('backupConfiguration', row);
+        const text = await prompts.answerDialog(/^Overwrite/, 'Overwrite');
+        await running;
+        assert.match(read('stream_ORDERS.json'), /"max_msgs": 100000/);
+        assert.match(read('stream_ORDERS_consumer_NEW.json'), /"ack_wait": 30000000000/);
+        assert.ok(!existsSync(sample.path('config', 'stream_ORDERS_consumer_DISPATCH.json')));
+        assert.match(text, /NEW of ORDERS: ack_wait is 1 min in the file and 30 s on the server\./);
+        assert.doesNotMatch(text, /max_msgs|DISPATCH/);
+      });
+
+      it('applies only the file of a selected consumer instead', async () => {
+        const running = prompts.run('backupConfiguration', row);
+        await prompts.answerDialog(/^Overwrite 1 file/, 'Apply Instead…');
+        await pressPageButton('Apply (1)');
+        await running;
+        assert.equal((await sample.readOrders()).config.max_msgs, -1);
+      });
+
+      it('lists the files that it adds for a selected stream', async () => {
+        const running = prompts.run('backupConfiguration', { context, stream: 'ORDERS' });
+        const text = await prompts.answerDialog(/^Overwrite 2 files/);
+        await running;
+        assert.match(text, /also adds 1 file, for DISPATCH of ORDERS\./);
+      });
     });
 
     it('asks before it overwrites a field that the server does not know', async () => {
@@ -106,14 +146,14 @@ describe('interactive configuration commands', () => {
       await deleteStream(sample.url(), 'EVENTS');
       await prompts.run('backupConfiguration', { context });
       await prompts.notification(
-        /Found 1 file for streams or consumers that no longer exist on the server: stream_EVENTS\.json\./,
+        /Found 1 file for streams or consumers that were deleted or not applied yet: stream_EVENTS\.json\./,
         'Remove Obsolete Files…',
       );
-      const prompt = /^Remove 1 file for streams or consumers that no longer exist in prompted\?/;
+      const prompt = /^Remove 1 file for streams or consumers that do not exist in prompted\?/;
       await prompts.waitFor('dialog', prompt);
       assert.ok(existsSync(file));
       await prompts.answerDialog(prompt, 'Remove');
-      await prompts.notification(/Removed 1 file for deleted streams or consumers/);
+      await prompts.notification(/Removed 1 file for streams or consumers that are not on the server/);
       assert.ok(!existsSync(file));
     });
   });

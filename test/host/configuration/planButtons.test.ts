@@ -65,6 +65,21 @@ describe('the buttons of a plan', () => {
     assert.equal((await sample.readOrders()).config.max_msgs, -1);
   });
 
+  it('offer the merge of the deleted messages after an undo', async () => {
+    sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100');
+    const plan = await openPlanOfOrders();
+    await waitForDiff(plan);
+    await pressPageButton('Apply (1)', plan);
+    await prompts.answerDialog(/^Applying this plan will delete messages/, 'Back Up and Delete…');
+    await prompts.type(/ORDERS will lose 400 messages/, 'ORDERS');
+    await pressPageButton('Undo', plan);
+    const undoPlan = await findDocument(uriSchemes.plan, plan);
+    await waitForText(undoPlan, /deleted 400 messages from ORDERS, which an undo does not bring back/);
+    await pressPageButton('Apply (1)', undoPlan);
+    await prompts.waitFor('notification', /1 updated\. The undone change deleted 400 messages/);
+    await waitForText(undoPlan, /^ Merge ORDERS from .*… $/m);
+  });
+
   it('offer neither a retry nor an undo after a failed recreation, which may have changed the stream', async () => {
     sample.editFile('stream_EVENTS.json', '"limits"', '"workqueue"');
     const running = clickLens('Apply to planned', Uri.file(sample.path('config', 'stream_EVENTS.json')));

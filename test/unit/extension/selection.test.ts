@@ -70,7 +70,8 @@ describe('parseSelection', () => {
     const combinedSelection = parseSelection([stream, [consumer, stream]]);
     assert.deepEqual(combinedSelection.contexts, [{ context: 'prod', streams: ['ORDERS'] }]);
     assert.equal(combinedSelection.consumer, undefined);
-    assert.deepEqual([combinedSelection.hasConsumers, parseSelection([stream]).hasConsumers], [true, undefined]);
+    assert.deepEqual(combinedSelection.withConsumers, [stream, consumer]);
+    assert.equal(parseSelection([stream]).withConsumers, undefined);
     assert.equal(parseSelection([consumer]).consumer, 'NEW');
   });
 

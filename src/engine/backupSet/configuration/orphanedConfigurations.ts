@@ -18,6 +18,12 @@ import { decodeConfiguration, maxConfigurationBytes } from './readConfigurationF
 
 const maxConcurrentReads = 16;
 
+/** Fields that every server reports. A file without one of them was written by the user, and may not be applied yet. */
+const reportedFields = {
+  stream: ['retention', 'max_consumers', 'max_msgs', 'max_bytes', 'max_age', 'discard', 'storage', 'num_replicas'],
+  consumer: ['deliver_policy', 'ack_policy', 'replay_policy'],
+} as const;
+
 /** Names of the streams and consumers on the server, used to find files of deleted ones. */
 export interface LiveNames {
   streams: ReadonlySet<string>;
@@ -35,13 +41,13 @@ export interface OrphanedConfiguration extends GoneFile {
 interface InspectedFile extends GoneFile {
   stream?: string;
   consumer?: string;
-  /** Whether the file contains the canonical text of its configuration. */
-  isCanonical: boolean;
+  /** Whether the file is as an export writes it: the canonical text of a configuration that a server has reported. */
+  isExported: boolean;
 }
 
 /**
- * Finds the files in a configuration folder whose stream or consumer no longer exists. Only files with the canonical
- * text and the expected name are included. Any other file is assumed to belong to the user.
+ * Finds the files in a configuration folder whose stream or consumer no longer exists. Only files with the text and
+ * the name that an export writes are included. Any other file is assumed to belong to the user.
  *
  * @param selectedStreams Streams to check. Default: all streams.
  * @returns The files, sorted by name.
@@ -59,19 +65,17 @@ export async function findOrphanedConfigurations(
     const part = parseConfigurationFileName(name)?.stream;
     if (stream !== undefined && part !== undefined) streamsByPart.set(part, stream);
   }
-  const orphans = files.flatMap(
-    ({ name, sha256, stream, consumer, isCanonical: canonical }): OrphanedConfiguration[] => {
-      const parts = parseConfigurationFileName(name);
-      if (!canonical || parts === undefined) return [];
-      const owner = stream ?? streamsByPart.get(parts.stream);
-      if (owner === undefined || (selectedStreams !== undefined && !selectedStreams.has(owner))) return [];
-      const file = { name, sha256, stream: owner };
-      if (consumer === undefined) return !live.streams.has(owner) && isStreamFileName(name, owner) ? [file] : [];
-      const isDeleted = !live.streams.has(owner) || live.consumers.get(owner)?.has(consumer) === false;
-      const hasExpectedName = parts.consumer !== undefined && isConsumerPart(parts.consumer, consumer);
-      return isDeleted && hasExpectedName ? [{ ...file, consumer }] : [];
-    },
-  );
+  const orphans = files.flatMap(({ name, sha256, stream, consumer, isExported }): OrphanedConfiguration[] => {
+    const parts = parseConfigurationFileName(name);
+    if (!isExported || parts === undefined) return [];
+    const owner = stream ?? streamsByPart.get(parts.stream);
+    if (owner === undefined || (selectedStreams !== undefined && !selectedStreams.has(owner))) return [];
+    const file = { name, sha256, stream: owner };
+    if (consumer === undefined) return !live.streams.has(owner) && isStreamFileName(name, owner) ? [file] : [];
+    const isDeleted = !live.streams.has(owner) || live.consumers.get(owner)?.has(consumer) === false;
+    const hasExpectedName = parts.consumer !== undefined && isConsumerPart(parts.consumer, consumer);
+    return isDeleted && hasExpectedName ? [{ ...file, consumer }] : [];
+  });
   return orphans.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
@@ -109,23 +113,13 @@ async function inspectFile(folder: string, name: string): Promise<InspectedFile>
     const bytes = await readSmallFile(path, maxConfigurationBytes);
     const text = decodeConfiguration(bytes, path);
     const sha256 = sha256Of(bytes);
-    const parsed = parseConfiguration(text, path);
-    if (parsed.kind === 'stream') {
-      return {
-        name,
-        sha256,
-        stream: parsed.name,
-        isCanonical: matchesCanonicalText(text, formatConfiguration('stream', parsed.config)),
-      };
-    }
-    return {
-      name,
-      sha256,
-      consumer: parsed.name,
-      isCanonical: matchesCanonicalText(text, formatConfiguration('consumer', parsed.config)),
-    };
+    const { kind, name: entity, config } = parseConfiguration(text, path);
+    const isExported =
+      reportedFields[kind].every((field) => field in config) &&
+      matchesCanonicalText(text, formatConfiguration(kind, config));
+    return { name, sha256, isExported, ...(kind === 'stream' ? { stream: entity } : { consumer: entity }) };
   } catch {
     // An unreadable or invalid file is treated as the user's file.
-    return { name, sha256: '', isCanonical: false };
+    return { name, sha256: '', isExported: false };
   }
 }

@@ -31,16 +31,23 @@ export function describeField(kind: ConfigurationKind, path: readonly string[], 
  *
  * @returns Undefined if the numbers need no explanation or would be rounded to the same text, or if the field is not a quantity.
  */
-export function describeChange(kind: ConfigurationKind, { field, from, to }: ComparedField): string | undefined {
+export function describeChange(kind: ConfigurationKind, change: ComparedField): string | undefined {
+  return describeQuantities(kind, change)?.join(' → ') ?? describeApplyMark(change);
+}
+
+/** Returns the two values that {@link describeChange} shows for a quantity. */
+export function describeQuantities(
+  kind: ConfigurationKind,
+  { field, from, to }: ComparedField,
+): [from: string, to: string] | undefined {
   const meaning = findIntegerMeaning(kind, field);
-  if (meaning === undefined) return describeApplyMark({ field, from, to });
-  const values = [from, to].map((value) => integersOf(value));
-  const isInformative = values.some((integers) => integers.some((value) => describeField(kind, [field], value)));
-  if (!isInformative) return undefined;
-  const [before, after] = values.map(
-    (integers) => integers.map((value) => formatValue(value, meaning)).join(', ') || 'not set',
-  );
-  return before === after ? undefined : `${before} → ${after}`;
+  const isInformative = [from, to].flatMap(integersOf).some((value) => describeField(kind, [field], value));
+  if (meaning === undefined || !isInformative) return undefined;
+  const format = (value: PlainValue) =>
+    integersOf(value)
+      .map((each) => formatValue(each, meaning))
+      .join(', ') || 'not set';
+  return format(from) === format(to) ? undefined : [format(from), format(to)];
 }
 
 /** Formats the old and new value of a field. Hides the values of a secret field. */

@@ -29,7 +29,7 @@ const maxNumberLength = 400;
  */
 export function parseJsonText(text: string, file: string): ParsedJsonText {
   if (text.trim() === '') throw new ConfigurationError('notABackup', file, 'is empty. Fill it in, or delete it.');
-  const lineAt = (offset: number) => text.slice(0, offset).split(/\r\n?|\n/).length;
+  const lineAt = (offset: number) => lineAtOffset(text, offset);
   const nulOffset = text.indexOf('\0');
   if (nulOffset >= 0) {
     throw new ConfigurationError(
@@ -69,6 +69,11 @@ export function parseJsonText(text: string, file: string): ParsedJsonText {
       return node === undefined ? undefined : lineAt(node.offset);
     },
   };
+}
+
+/** Returns the 1-based line number of an offset. */
+export function lineAtOffset(text: string, offset: number): number {
+  return text.slice(0, offset).split(/\r\n?|\n/).length;
 }
 
 function checkDepth(text: string, file: string, lineAt: (offset: number) => number): void {

@@ -104,6 +104,9 @@ export function isDecodableByServer(kind: ConfigurationKind, desired: JsonObject
   return findTypeErrors(kind, desired, version).length === 0;
 }
 
+/** The server's `err_code` for a request that it cannot decode. */
+const invalidJsonCode = 10025;
+
 /** The normal forms that every creation is compared with. */
 const emptyForms: Partial<Record<ConfigurationKind, JsonObject>> = {};
 
@@ -307,13 +310,14 @@ function evaluateUnknownField(
   // Only a newer server can have accepted the field. During a rolling upgrade, the leader responds while older servers
   // still host streams.
   const isMixedVersionCluster = isRejected && since !== undefined && server.answer?.valid === true;
-  // The server's own validation takes precedence over the field table.
-  if (isRejected && server.answer !== undefined && !isMixedVersionCluster)
+  // The server's own validation takes precedence over the field table, but its JSON error names only the first field.
+  const isUndecodable = server.answer?.valid === false && server.answer.code === invalidJsonCode;
+  if (isRejected && server.answer !== undefined && !isMixedVersionCluster && !isUndecodable)
     return toAcceptedChange({ field, from: valueAt(before, field), to: value });
   const consequence = isMixedVersionCluster
     ? `a replica on nats-server ${server.version} would go offline. Omit the field until the entire cluster is upgraded`
     : isRejected
-      ? `nats-server ${server.version} rejects it (10025). Remove it`
+      ? `nats-server ${server.version} rejects it (${invalidJsonCode}). Correct or remove it`
       : `nats-server ${server.version} silently ignores it`;
   return {
     field,

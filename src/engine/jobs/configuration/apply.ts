@@ -16,7 +16,7 @@ import { StreamCountMeter } from '../run/runMeter';
 import { assertSameServer } from '../server/knownServer';
 import { ServerWatch } from '../server/serverWatch';
 import { applyRecreations, type RunRecreation } from './applyRecreations';
-import { toDryRunResult } from './assessConfiguration';
+import { formatRejectedPlace, toDryRunResult } from './assessConfiguration';
 import { buildUndoFields } from './describeUndo';
 import { LossGuard } from './lossGuard';
 import { findStaleItems, formatItemLabel } from './plan/assertStillAsPlanned';
@@ -124,14 +124,16 @@ function toStaleResult(
 
 export function rejectionError(item: PlannedConfiguration): BackupError {
   const { error, changes } = item.change;
-  if (error !== undefined) return new BackupError(error.code, error.message, error);
+  const place = formatRejectedPlace(item.change);
+  const reference = place === undefined ? '' : ` See ${place}`;
+  if (error !== undefined) return new BackupError(error.code, error.message + reference, error);
   const rejected = changes.filter(({ verdict }) => verdict === 'refused');
   const reasons = rejected
     .map(({ field, reason }) => `${field}: ${reason ?? 'The server rejects this value.'}`)
     .join(' ');
   return new BackupError(
     'notSupported',
-    `${formatItemLabel(item)} was not sent, because the server would reject it. ${reasons}`,
+    `${formatItemLabel(item)} was not sent, because the server would reject it. ${reasons}${reference}`,
   );
 }
 

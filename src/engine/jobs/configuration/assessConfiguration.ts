@@ -11,7 +11,7 @@ import type {
 } from '../../results/configurationResults';
 import { parentOf } from '../../storage/address';
 import { groupBy } from '../../util/groupBy';
-import { countOf, formatFirstNames } from '../../util/text/format';
+import { countOf, formatFirstNames, joinNames } from '../../util/text/format';
 import { optionName } from '../../util/userTerms';
 import { createAssessment, toFindings, type Assessment, type Finding, type RunReport } from '../run/assessment';
 import { describeKnownServer } from '../server/knownServer';
@@ -92,6 +92,16 @@ function outlineChanges({ items, context, server }: ConfigurationPlan): string[]
   ];
 }
 
+/** Returns the place of an item's mistake, such as `nats/orders.json, line 4`, or undefined if it has none. */
+export function formatRejectedPlace(
+  { file, rejectedLines }: PlannedChange,
+  formatPath = (path: string) => path,
+): string | undefined {
+  if (file === undefined || rejectedLines === undefined) return undefined;
+  if (rejectedLines.length === 0) return formatPath(file);
+  return `${formatPath(file)}, ${rejectedLines.length === 1 ? 'line' : 'lines'} ${joinNames(rejectedLines.map(String))}`;
+}
+
 function needsMention({ action, warnings, changes }: PlannedChange): boolean {
   return action !== 'unchanged' || warnings.length + changes.length > 0;
 }
@@ -112,9 +122,11 @@ function numberSteps({ procedure = [] }: PlannedChange): string[] {
   return procedure.map((text, index) => `Step ${index + 1}: ${text}`);
 }
 
-function listCautions({ deletes, error, warnings }: PlannedChange): string[] {
+function listCautions(change: PlannedChange): string[] {
+  const { deletes, error, warnings } = change;
+  const place = formatRejectedPlace(change);
   const deletion = deletes && `Deletes ${formatMessageCount(deletes)}: ${deletes.reason}`;
-  return [deletion ?? [], error?.message ?? [], warnings].flat();
+  return [deletion ?? [], error?.message ?? [], place === undefined ? [] : `See ${place}`, warnings].flat();
 }
 
 function describeFieldChange(kind: PlannedChange['kind'], change: FieldChange): string {
@@ -183,6 +195,7 @@ export function offerRecreation({ items }: ConfigurationPlan, source: string): N
 /** Assesses a plan that was not applied. The details are the problems and warnings of its files. */
 export function assessDryRun(plan: ConfigurationPlan, source: string, backsUpFirst: boolean): RunReport {
   const { plan: changes, problems, warnings = [], deletions = [] } = toDryRunResult(plan);
+  const unusable = problems.length === 0 ? '' : `, and ${countOf(problems.length, 'file')} cannot be used`;
   return {
     status:
       problems.length === 0 && [...changes, ...deletions].every(({ action }) => action !== 'refused')
@@ -192,7 +205,7 @@ export function assessDryRun(plan: ConfigurationPlan, source: string, backsUpFir
       ...problems.map(({ message }) => `  cannot read: ${message}`),
       ...warnings.map(({ text }) => `  Warning: ${text}`),
     ],
-    summary: `Dry run: ${countOf(countChanges(plan), 'change')} would be applied. Nothing was changed.`,
+    summary: `Dry run: ${countOf(countChanges(plan), 'change')} would be applied${unusable}. Nothing was changed.`,
     steps: [
       ...offerRecreation(plan, source),
       // The restore of a position is the safe alternative to confirming that messages are skipped.
@@ -333,7 +346,7 @@ export function assessExport({
     ...warnings,
     ...gone.map(
       ({ name }) =>
-        `${name} was kept, although its stream or consumer no longer exists. Delete the file if that is intended.`,
+        `${name} was kept, although its stream or consumer is not on the server. Delete the file if that is intended.`,
     ),
     replaced && `The previous contents of the changed files are in ${replaced}`,
   ];

@@ -12,13 +12,9 @@ import {
 import { renameConfigurationFiles } from '../../backupSet/configuration/renameConfigurationFiles';
 import { undoFolderName } from '../../backupSet/layout/layout';
 import { withoutApplyMark } from '../../config/fields/applyMark';
-import {
-  checkConsumerExclusion,
-  isExcludedConsumer,
-  isExcludedProblem,
-  type ConsumerExclusion,
-} from '../../config/names/consumerExclusion';
-import { entityKey, type EntityName } from '../../config/names/entityKey';
+import { checkConsumerExclusion, isExcludedProblem } from '../../config/names/consumerExclusion';
+import type { EntityName } from '../../config/names/entityKey';
+import { createOmissionCheck, isInExportScope, type ExportScope } from '../../config/names/exportScope';
 import { relatedStreamName } from '../../config/names/origins';
 import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../config/names/pausedSubject';
 import { isServerOwnedConsumer } from '../../config/names/serverOwned';
@@ -50,7 +46,7 @@ import { toSourceProblem } from './read/readSource';
 import { ReplacedFiles } from './replacedFiles';
 import { reviseFileText } from './reviseFileText';
 
-export interface BackupConfigurationRequest extends ConsumerStreamChoices, ConsumerExclusion {
+export interface BackupConfigurationRequest extends ConsumerStreamChoices, ExportScope {
   settings: ConnectionSettings;
   /** Absolute path of the version-controlled folder. It is created if it does not exist. */
   directory: string;
@@ -58,10 +54,6 @@ export interface BackupConfigurationRequest extends ConsumerStreamChoices, Consu
   undoFolder?: string | undefined;
   /** Streams to back up. Default: all streams in the account. */
   streams?: string[];
-  /** Streams and consumers that get no new file. If such a stream has no file, its consumers get no new file either. */
-  omitted?: readonly EntityName[];
-  /** If present, only these streams and consumers get a new file, even if their stream is omitted. */
-  added?: readonly EntityName[] | undefined;
   /**
    * Files to remove, from `gone` of an earlier result. A file is kept if it has changed or if its stream or consumer exists
    * again. `true` removes every file whose stream or consumer does not exist, once the server has confirmed that.
@@ -132,12 +124,7 @@ export async function backupConfiguration(
     const account = await api.accountInfo().catch(() => undefined);
     const server = { version: api.rules.version, clustered: api.clustered, ...(account && { account }) };
     const configs = new Map(streams.map(({ config }) => [config.name, config]));
-    const omitted = new Set(request.omitted?.filter((each) => !existing.has(each)).map(entityKey));
-    const added = request.added && new Set(request.added.map(entityKey));
-    const isOmitted = (entity: EntityName) =>
-      isExcludedConsumer(entity, request) ||
-      omitted.has(entityKey(entity)) ||
-      (!existing.has(entity) && (added ? !added.has(entityKey(entity)) : omitted.has(entity.stream)));
+    const isOmitted = createOmissionCheck(request, (entity) => existing.has(entity));
     const run: SaveRun = { files, existing, replaced, server, streams: configs, isOmitted, result };
     const named = await recordInferredStreams(run, consumers);
     await inParallel(live, maxConcurrentWrites, async (stream) => {
@@ -202,7 +189,7 @@ async function readOtherConsumerNames(
  * consumer is not treated as deleted, because its name is still in `live`.
  */
 async function handleOrphanedFiles(
-  { directory, streams, removeGone, excludeConsumers }: BackupConfigurationRequest,
+  { directory, streams, removeGone, ...scope }: BackupConfigurationRequest,
   api: JetStreamApi,
   live: LiveNames,
   replaced: ReplacedFiles,
@@ -210,8 +197,8 @@ async function handleOrphanedFiles(
   signal: AbortSignal,
 ): Promise<void> {
   const selectedStreams = streams === undefined ? undefined : new Set(streams);
-  let orphans = (await findOrphanedConfigurations(directory, live, selectedStreams)).filter(
-    (file) => !isExcludedConsumer(file, { excludeConsumers }),
+  let orphans = (await findOrphanedConfigurations(directory, live, selectedStreams)).filter((file) =>
+    isInExportScope(file, scope),
   );
   let toRemove = typeof removeGone === 'object' ? removeGone : [];
   if (removeGone === true) {

@@ -39,10 +39,7 @@ export function describeUndo(result: RestoreConfigurationResult): Finding[] {
 
 /** States how many messages the updates of one stream have deleted, and where they are saved. */
 function describeLoss(stream: string, items: readonly AppliedChange[], savedIn: string | undefined): Finding {
-  const count = countOf(
-    items.reduce((sum, { deleted }) => sum + (deleted?.messages ?? 0), 0),
-    'message',
-  );
+  const count = formatDeletedCount(items);
   const deletion = items.every(({ deleted }) => deleted?.exact)
     ? `Deleted ${count} from ${stream}.`
     : `The change deletes up to ${count} from ${stream}.`;
@@ -55,6 +52,26 @@ function describeLoss(stream: string, items: readonly AppliedChange[], savedIn: 
       : `Except for ${countOf(unsaved, 'message')} that arrived after its safety backup, they were`;
   const text = `${deletion} ${saved} saved in ${savedIn}`;
   return { severity: unsaved === 0 ? 'note' : 'warning', text, ...stepsFieldOf(items) };
+}
+
+/** Warns that the undo of an apply does not return the messages that the apply has deleted, with the steps that do. */
+export function describeUnreturnedMessages({ applied }: RestoreConfigurationResult): Finding[] {
+  const losing = applied.filter(({ deleted }) => deleted);
+  return [...groupBy(losing, ({ stream }) => stream)].map(([stream, items]) => {
+    const count = `${items.every(({ deleted }) => deleted?.exact) ? '' : 'up to '}${formatDeletedCount(items)}`;
+    const remedy = items.some(({ steps }) => steps)
+      ? 'After the undo, restore the deleted messages from the safety backup.'
+      : 'No safety backup was taken.';
+    const text = `The undone change deleted ${count} from ${stream}, which an undo does not bring back. ${remedy}`;
+    return { severity: 'warning', text, ...stepsFieldOf(items) };
+  });
+}
+
+function formatDeletedCount(items: readonly AppliedChange[]): string {
+  return countOf(
+    items.reduce((sum, { deleted }) => sum + (deleted?.messages ?? 0), 0),
+    'message',
+  );
 }
 
 /** Returns whether applying the saved configurations would undo any update. */

@@ -1,13 +1,18 @@
 import { existsSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { join, relative } from 'node:path';
 import { commands, extensions, Uri, workspace, type CancellationToken } from 'vscode';
 import {
   assessExport,
   configurationFolderOf,
   ConfigurationReader,
+  createOmissionCheck,
+  describeQuantities,
+  entityKey,
   isBackupError,
+  isInExportScope,
   type BackupConfigurationResult,
   type ComparisonProblem,
+  type EntityName,
   type GoneFile,
   type LiveComparison,
 } from '../../../engine';
@@ -17,7 +22,7 @@ import type { Configurations } from '../../services/configuration/configurations
 import { runSequentially } from '../../services/runs/cancellation';
 import type { Settings } from '../../services/settings';
 import { confirm, runPromptSteps } from '../../ui/questions/ask';
-import { countOf, formatFirstNames, joinNames } from '../../ui/format';
+import { countOf, formatFirstNames, formatItemName, joinNames } from '../../ui/format';
 import { summarizeJudgement, type Summary } from '../../ui/describeFindings';
 import { t } from '../../ui/l10n';
 import { showModal } from '../../ui/questions/dialogs';
@@ -77,14 +82,16 @@ export class ConfigurationBackupPrompts {
       requests.push(isFirstExport ? { context: each.context, directory } : { ...remaining, directory });
     }
     const added = selection.step?.kind === 'saveConfiguration' ? selection.step.added : undefined;
-    await runSequentially(requests, async (request, token) => {
+    await runSequentially(requests, async (placed, token) => {
+      const only = listSelectedItems(selection, placed);
+      const request = { ...placed, only, added, omitted: await this.listDefinedElsewhere(placed, token) };
       const confirmed = await this.confirmOverwrite(request, token);
-      const omitted = confirmed && (await this.chooseOmitted(request, confirmed.pairs, token));
+      const omitted = confirmed && (await this.chooseOmitted(request, confirmed.pairs));
       if (confirmed === undefined || omitted === undefined) return;
       // The choice is stored only now, because the differences can reveal that the folder is another server's.
       if (this.hasKnownFolder(request.context))
         await this.services.configurationFolders.map(request.context, request.directory);
-      await this.write({ ...request, consumerStreams: confirmed.consumerStreams, omitted, added }, [], token);
+      await this.write({ ...request, consumerStreams: confirmed.consumerStreams, omitted }, [], token);
       if (streamToEdit !== undefined) await this.openStreamFile(request, streamToEdit);
     });
   }
@@ -114,25 +121,24 @@ export class ConfigurationBackupPrompts {
     return { placed, ...(unplaced.size > 0 && { remaining: { context, streams: [...unplaced] } }) };
   }
 
+  /** Returns the items that the context's other folders define. */
+  private async listDefinedElsewhere(request: FolderBackupRequest, token?: CancellationToken): Promise<EntityName[]> {
+    const folders = this.services.configurationFolders.listExisting(request.context);
+    const others = folders.filter((folder) => folder !== request.directory);
+    return (await Promise.all(others.map((directory) => this.listDefined({ ...request, directory }, token)))).flat();
+  }
+
   /**
-   * Returns the items that get no new file: those that another folder of the context defines, and the streams that the
-   * user does not add to a folder with files. Returns undefined if the user cancels.
+   * Returns the request's omitted items, and the streams that the user does not add to a folder with files. Returns
+   * undefined if the user cancels.
    */
   private async chooseOmitted(
     request: FolderBackupRequest,
     pairs: LiveComparison['pairs'],
-    token?: CancellationToken,
   ): Promise<FolderBackupRequest['omitted']> {
-    const { context, directory, streams } = request;
-    const others = this.services.configurationFolders.listExisting(context).filter((folder) => folder !== directory);
-    const elsewhere = (
-      await Promise.all(others.map((other) => this.listDefined({ ...request, directory: other }, token)))
-    ).flat();
-    const taken = new Set(elsewhere.flatMap(({ stream, consumer }) => (consumer === undefined ? stream : [])));
-    const unsaved = pairs.flatMap(({ compared: { kind, state, stream } }) =>
-      kind === 'stream' && state === 'onlyLive' && !taken.has(stream) ? stream : [],
-    );
-    if (streams !== undefined || unsaved.length === 0) return elsewhere;
+    const { directory, omitted = [] } = request;
+    const unsaved = listOptionalStreams(request, pairs);
+    if (unsaved.length === 0) return omitted;
     let added = new Set<string>();
     const isAnswered = await runPromptSteps(
       t('Export the configuration to {0}', workspace.asRelativePath(directory)),
@@ -146,16 +152,14 @@ export class ConfigurationBackupPrompts {
         },
       ],
     );
-    return isAnswered
-      ? [...elsewhere, ...unsaved.flatMap((stream) => (added.has(stream) ? [] : { stream }))]
-      : undefined;
+    return isAnswered ? [...omitted, ...unsaved.flatMap((stream) => (added.has(stream) ? [] : { stream }))] : undefined;
   }
 
   /** Returns the streams and consumers that a folder has files for, including invalid files. */
   private async listDefined(
     { directory, ...scope }: FolderBackupRequest,
     token?: CancellationToken,
-  ): Promise<{ stream: string; consumer?: string }[]> {
+  ): Promise<EntityName[]> {
     const comparison = await this.services.comparisons
       .compareWithLive({ ...scope, source: directory }, token, false)
       .catch(tolerateNoFiles);
@@ -202,10 +206,11 @@ export class ConfigurationBackupPrompts {
    * not be written.
    */
   private async confirmOverwrite(
-    { context, directory, streams }: FolderBackupRequest,
+    request: FolderBackupRequest,
     token?: CancellationToken,
   ): Promise<{ consumerStreams: ConsumerStreams; pairs: LiveComparison['pairs'] } | undefined> {
     const { comparisons } = this.services;
+    const { context, directory, streams, only } = request;
     if (!existsSync(directory)) return { consumerStreams: {}, pairs: [] };
     await saveEdits([directory]);
     const excludeConsumers = this.services.configurationFolders.excludedConsumersOf(context);
@@ -216,13 +221,20 @@ export class ConfigurationBackupPrompts {
     if (answered === 'noFiles') return { consumerStreams: {}, pairs: [] };
     if (answered === undefined) return undefined;
     const { result: comparison, consumerStreams } = answered;
-    const request = { ...scope, consumerStreams };
-    const pairs = comparison.pairs.filter(({ compared }) => compared.state === 'differs');
-    const fileProblems = comparison.problems.filter(mayBeOverwritten);
+    const pairs = comparison.pairs.filter(
+      ({ compared }) => compared.state === 'differs' && isInExportScope(compared, request),
+    );
+    const fileProblems = comparison.problems
+      .filter(mayBeOverwritten)
+      .filter(({ stream }) => (stream === undefined ? only === undefined : isInExportScope({ stream }, request)));
     const confirmed = { consumerStreams, pairs: comparison.pairs };
     if (pairs.length + fileProblems.length === 0) return confirmed;
-    await comparisons.openLiveDiffs(request, { ...comparison, pairs });
-    const { question, detail } = buildOverwriteQuestion(context, pairs, fileProblems);
+    // An apply of the streams would include the edits of the files that were not selected.
+    const [first, ...also] = only ? pairs.flatMap(({ left }) => (left ? { source: left.file } : [])) : [];
+    const applicable = { ...scope, consumerStreams, ...(first && { ...first, also }) };
+    await comparisons.openLiveDiffs(applicable, { ...comparison, pairs });
+    const newItems = listNewItems(request, comparison.pairs);
+    const { question, detail } = buildOverwriteQuestion(request, pairs, fileProblems, newItems);
     const overwrite = t('Overwrite');
     const apply = t('Apply Instead…');
     const sharing = await this.describeSharing(context, directory);
@@ -233,7 +245,7 @@ export class ConfigurationBackupPrompts {
       overwrite,
       ...(pairs.length > 0 ? [apply] : []),
     );
-    if (answer === apply) await this.plans.review(request);
+    if (answer === apply) await this.plans.review(applicable);
     return answer === overwrite ? confirmed : undefined;
   }
 
@@ -244,12 +256,12 @@ export class ConfigurationBackupPrompts {
   }
 
   /**
-   * Removes the files of deleted streams and consumers after confirmation. Only the listed files are removed, even if
+   * Removes the files of missing streams and consumers after confirmation. Only the listed files are removed, even if
    * more have become obsolete while the dialog was open.
    */
   private async removeObsoleteFiles(request: FolderBackupRequest, staleFiles: readonly GoneFile[]): Promise<void> {
     const question = t(
-      'Remove {0} for streams or consumers that no longer exist in {1}?',
+      'Remove {0} for streams or consumers that do not exist in {1}?',
       countOf(staleFiles.length, 'file'),
       request.context,
     );
@@ -286,28 +298,62 @@ function mayBeOverwritten({ file, candidates }: ComparisonProblem): boolean {
   return file !== undefined && /\.json$/i.test(file) && candidates === undefined;
 }
 
+/** Returns the selected streams and consumers of a request, or undefined if it is for entire streams. */
+function listSelectedItems(
+  { withConsumers }: Selection,
+  { context, streams }: FolderBackupRequest,
+): EntityName[] | undefined {
+  if (streams === undefined) return undefined;
+  return withConsumers?.flatMap(({ context: own, stream, consumer }) =>
+    own === context && stream !== undefined ? { stream, ...(consumer !== undefined && { consumer }) } : [],
+  );
+}
+
+/** Returns the items that get a new file without a further prompt. */
+function listNewItems(request: FolderBackupRequest, pairs: LiveComparison['pairs']): EntityName[] {
+  const unsaved = pairs.flatMap(({ compared }) => (compared.state === 'onlyLive' ? compared : []));
+  const keys = new Set(unsaved.map(entityKey));
+  const omitted = [...(request.omitted ?? []), ...listOptionalStreams(request, pairs).map((stream) => ({ stream }))];
+  const isOmitted = createOmissionCheck({ ...request, omitted }, (entity) => !keys.has(entityKey(entity)));
+  return unsaved.filter((entity) => !isOmitted(entity));
+}
+
+/** Returns the streams without a file that the export of an entire context adds only on request. */
+function listOptionalStreams({ streams, omitted = [] }: FolderBackupRequest, pairs: LiveComparison['pairs']): string[] {
+  if (streams !== undefined) return [];
+  const taken = new Set(omitted.map(entityKey));
+  return pairs.flatMap(({ compared: { kind, state, stream } }) =>
+    kind === 'stream' && state === 'onlyLive' && !taken.has(stream) ? stream : [],
+  );
+}
+
 /** Builds the dialog that lists the values that would be overwritten, because it covers their diffs. */
 function buildOverwriteQuestion(
-  context: string,
+  { context, directory }: FolderBackupRequest,
   pairs: LiveComparison['pairs'],
   problems: readonly ComparisonProblem[],
-) {
+  newItems: readonly EntityName[],
+): { question: string; detail: string } {
   const lines = [
-    ...pairs.flatMap(({ compared: { stream, consumer, changes } }) => {
-      const name = consumer === undefined ? stream : t('{0} of {1}', consumer, stream);
-      return changes.map(({ field, from, to }) =>
-        t(
+    ...pairs.flatMap(({ compared }) =>
+      compared.changes.map((change) => {
+        const [inFile, onServer] = describeQuantities(compared.kind, change) ?? [
+          formatFieldValue(change.from),
+          formatFieldValue(change.to),
+        ];
+        return t(
           '{0}: {1} is {2} in the file and {3} on the server.',
-          name,
-          field,
-          formatFieldValue(from),
-          formatFieldValue(to),
-        ),
-      );
-    }),
-    ...problems.map(({ file = '' }) => t('{0} could not be compared with the server.', basename(file))),
+          formatItemName(compared),
+          change.field,
+          inFile,
+          onServer,
+        );
+      }),
+    ),
+    ...problems.map(({ file = '' }) => t('{0} could not be compared with the server.', relative(directory, file))),
   ];
   const omitted = lines.length - maxListedChanges;
+  const newNames = escapeInvisible(formatFirstNames(newItems.map(formatItemName), maxListedChanges));
   return {
     question:
       pairs.length === 0
@@ -316,6 +362,9 @@ function buildOverwriteQuestion(
     detail: [
       ...lines.slice(0, maxListedChanges).map(escapeInvisible),
       ...(omitted > 0 ? [t('… and {0} more', omitted)] : []),
+      ...(newItems.length > 0
+        ? ['', t('The export also adds {0}, for {1}.', countOf(newItems.length, 'file'), newNames)]
+        : []),
       '',
       t('Edits that were not applied are replaced. A copy of each overwritten file is kept in the "undo" folder.'),
     ].join('\n'),
@@ -338,10 +387,11 @@ function summarizeConfigurationBackup(context: string, result: BackupConfigurati
           groupDigits(unchanged.length),
           folder,
         ),
-    removed.length > 0 && t('Removed {0} for deleted streams or consumers.', countOf(removed.length, 'file')),
+    removed.length > 0 &&
+      t('Removed {0} for streams or consumers that are not on the server.', countOf(removed.length, 'file')),
     staleFiles.length > 0 &&
       t(
-        'Found {0} for streams or consumers that no longer exist on the server: {1}.',
+        'Found {0} for streams or consumers that were deleted or not applied yet: {1}.',
         countOf(staleFiles.length, 'file'),
         formatFirstFileNames(staleFiles),
       ),

@@ -77,7 +77,8 @@ export function createDeleteCommands(
 }
 
 async function promptForStreams(selection: Selection, removal: Removal, ui: DeleteCommandPrompts): Promise<void> {
-  if (selection.hasConsumers) throw new BackupError('invalidOption', t('A consumer is selected. Select only streams.'));
+  if (selection.withConsumers)
+    throw new BackupError('invalidOption', t('A consumer is selected. Select only streams.'));
   const title = titleOfRemoval(removal);
   const context = await ui.contexts.chooseContextToConnect(getSingleContext(selection), title);
   if (context === undefined) return;

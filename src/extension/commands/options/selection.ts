@@ -54,10 +54,10 @@ export interface Selection extends Pick<CommandTarget, ClickedField> {
   /** Name of the selected consumer, if it is the only selected item. */
   readonly consumer?: string;
   /**
-   * Set if the selection includes consumers. Their streams are listed in `sources` or `contexts` even though the user
-   * did not select them.
+   * All selected items, if they include consumers. The streams of those consumers are listed in `sources` or `contexts`
+   * even though the user did not select them.
    */
-  readonly hasConsumers?: true;
+  readonly withConsumers?: readonly Pick<CommandTarget, 'context' | 'stream' | 'consumer'>[];
   /** Absolute local paths of the selected items, without duplicates. */
   readonly paths: readonly string[];
   /** Selected keys and objects. Undefined if there are none. */
@@ -101,7 +101,7 @@ export function parseSelection(args: readonly unknown[]): Selection {
     contexts: groupTargetsByContext(targets),
     paths: [...new Set(targets.flatMap(({ path }) => path ?? []))],
     ...(consumer === undefined ? {} : { consumer }),
-    ...(targets.some((each) => each.consumer !== undefined) ? { hasConsumers: true } : {}),
+    ...(targets.some((each) => each.consumer !== undefined) ? { withConsumers: targets } : {}),
     ...(target.server === undefined ? {} : { server: target.server }),
     ...(target.restoreAction === undefined ? {} : { restoreAction: target.restoreAction }),
     ...(target.step === undefined ? {} : { step: target.step }),

@@ -8,6 +8,7 @@ import {
   listNamesToConfirm,
   withUpdateStreams,
   type ConfigurationPlan,
+  type Finding,
   type RestoreConfigurationResult,
   type StreamChangeRequest,
 } from '../../../engine';
@@ -284,8 +285,9 @@ export class ConfigurationPrompts {
   }
 
   private reportResult(context: string, result: RestoreConfigurationResult, page: PlanPage): void {
+    const { unreturned = [] } = page;
     const actions: NotificationAction[] = [
-      ...createStepActions([...result.failed, ...(result.deleted ?? [])], context),
+      ...createStepActions([...result.failed, ...unreturned, ...(result.deleted ?? [])], context),
       ...(canUndo(result) ? [{ title: formatUndoTitle(result), run: () => this.undo(page) }] : []),
       // Deleted messages can return only after the undo.
       ...createStepActions(result.applied, context),
@@ -293,7 +295,7 @@ export class ConfigurationPrompts {
         ? []
         : [{ title: t('Show Plan'), run: () => this.services.plans.show(page) }]),
     ];
-    this.services.notifier.report(summarizeAppliedPlan(context, result), ...actions);
+    this.services.notifier.report(summarizeAppliedPlan(context, result, unreturned), ...actions);
   }
 }
 
@@ -329,7 +331,11 @@ function describePlanSource({ sources, changed }: ConfigurationPlan): string {
 }
 
 /** Summarizes what was created and updated, which fields the server stored differently, and the causes of failures. */
-function summarizeAppliedPlan(context: string, result: RestoreConfigurationResult): Summary {
+function summarizeAppliedPlan(
+  context: string,
+  result: RestoreConfigurationResult,
+  unreturned: readonly Finding[],
+): Summary {
   const { applied, recreated = [] } = result;
   const deleted = (result.deleted ?? []).filter(({ error }) => error === undefined).length;
   const unfinished = recreated.flatMap(({ stream, error }) => (error === undefined ? [] : stream));
@@ -344,8 +350,9 @@ function summarizeAppliedPlan(context: string, result: RestoreConfigurationResul
     deleted > 0 ? t('{0} deleted', deleted) : '',
     skipped > 0 ? t('{0} left different because updates are off', skipped) : '',
   ];
+  const { status, findings } = assessApply(result);
   return summarizeJudgement(
-    assessApply(result),
+    { status, findings: [...findings, ...unreturned] },
     unfinished.length > 0 && t('The recreation of {0} in {1} failed.', formatFirstNames(unfinished, 3), context),
     !mayHaveChangedServer(result) && t('Nothing was changed in {0}.', context),
     applied.length + deleted > 0 &&

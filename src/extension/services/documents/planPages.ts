@@ -10,7 +10,13 @@ import {
   type Event,
   type ViewColumn,
 } from 'vscode';
-import { withUpdateStreams, type ConfigurationPlan, type RestoreConfigurationResult } from '../../../engine';
+import {
+  describeUnreturnedMessages,
+  withUpdateStreams,
+  type ConfigurationPlan,
+  type Finding,
+  type RestoreConfigurationResult,
+} from '../../../engine';
 import { contextKeys, uriSchemes } from '../../ids';
 import { t } from '../../ui/l10n';
 import { diffTabsOf, hasChanges, haveSameDiffs, replacePlanDiffs, type ShownPlan } from './planDiffs';
@@ -33,6 +39,8 @@ export interface PlanPage extends ShownPlan {
   warning?: string | undefined;
   /** The reason why the plan could not follow a change. */
   refreshError?: string;
+  /** If the plan undoes an earlier one, the warnings about the messages that the earlier one has deleted. */
+  unreturned?: Finding[];
 }
 
 /** Number of plan documents kept in this window, so that a reopened editor still shows its content. */
@@ -78,7 +86,11 @@ export class PlanPages implements Disposable {
       (each) =>
         (each.state === 'applied' || each.state === 'cancelled') && originKeyOf(each.plan) === originKeyOf(plan),
     );
+    const undone = [...this.pages.values()].find(({ result }) =>
+      plan.sources.some(({ path }) => path === result?.saved),
+    );
     const page = earlier ?? this.createPage(plan);
+    if (undone?.result !== undefined) page.unreturned = describeUnreturnedMessages(undone.result);
     this.decisionResolvers.get(page.uri.query)?.('cancel');
     page.plan = plan;
     page.warning = warning;

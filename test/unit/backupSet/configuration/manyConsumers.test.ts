@@ -11,7 +11,13 @@ import { assertNonBlocking } from '../../../support/vscode/threadLoad';
 describe('the files of 4,000 consumers of one stream @full', () => {
   const temp = useTempDir();
   const names = Array.from({ length: 4000 }, (_, index) => `Consumer_${index}`);
-  const consumer = (name: string) => ({ durable_name: name, ack_policy: 'explicit', metadata: { owner: name } });
+  const consumer = (name: string) => ({
+    durable_name: name,
+    deliver_policy: 'all',
+    ack_policy: 'explicit',
+    replay_policy: 'instant',
+    metadata: { owner: name },
+  });
   const generateFiles = (consumerNames = names) =>
     new ConfigurationFiles(['S']).generateFiles({ name: 'S' }, consumerNames.map(consumer));
 

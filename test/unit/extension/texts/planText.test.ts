@@ -248,16 +248,25 @@ describe('renderPlan', () => {
     assert.equal(from, `${first}the backup of prod taken at 2026-11-24 noon (B, C, D and 1 more)`);
   });
 
-  it('lists unusable files before the changes', () => {
+  it('counts unusable files in its summary, and lists them before the changes', () => {
     const shown = createPlanPage([change('A', { action: 'create' })]);
     const file = '/w/config/x.json';
     const { code, message } = new ConfigurationError('notABackup', file, 'is not JSON.', 3);
     shown.plan.problems = [{ file, line: 3, code, message }];
-    assert.deepEqual(renderLines(shown).slice(5, 8), [
+    assert.deepEqual(renderLines(shown).slice(3, 8), [
+      '1 to create, 1 file unusable. Nothing has been sent.',
+      '',
       'Files that could not be used (1)',
       '  /w/config/x.json, line 3, is not JSON.',
       '',
     ]);
+  });
+
+  it('names the file and lines of each rejected item, even in a group', () => {
+    const reject = (name: string) =>
+      change(name, { action: 'refused', changes: [maxAgeChange], file: `/w/${name}.json`, rejectedLines: [2, 5] });
+    assert.ok(renderLines(createPlanPage([reject('A')])).includes('  stream A (A.json, lines 2 and 5)'));
+    assert.ok(renderLines(createPlanPage(['A', 'B', 'C'].map(reject))).includes('    C (C.json, lines 2 and 5)'));
   });
 });
 

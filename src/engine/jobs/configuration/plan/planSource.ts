@@ -25,6 +25,7 @@ import { findLiveConfig, type LiveAccount } from '../read/liveAccount';
 import { readConfigurationSource, requestedStreams, sourceSelectionsOf, toSourceProblems } from '../read/readSource';
 import { ConsumerStarts } from './consumerStarts';
 import { keepIrreversibleFields } from './irreversibleFields';
+import { locateRejections } from './locateRejections';
 import {
   createsEmptyStream,
   type ConfigurationPlan,
@@ -108,9 +109,8 @@ export async function planConfiguration(
     );
     const backups = request.backups && withCachedCatalog(request.backups);
     const starts = new ConsumerStarts(api, live.streams, sources, backups, signal);
-    const annotate = async (items: readonly PlannedConfiguration[]) => [
-      ...(await warnOfEmptyStreams(await starts.annotate(items), sources, backups, signal)),
-    ];
+    const annotate = async (items: readonly PlannedConfiguration[]) =>
+      await locateRejections(await warnOfEmptyStreams(await starts.annotate(items), sources, backups, signal));
     return {
       context: request.settings.context,
       server: identifyServer(api, assignedStreamsOf(listing)),
