@@ -51,9 +51,9 @@ export async function createStreams(nc, workload) {
  * @param {import('./workloads.mjs').Workload} workload
  * @param {number} index
  */
-function chooseRetention({ queues = 0, interestStreams = 0 }, index) {
-  const earlierInterest = Math.min(interestStreams, Math.ceil(index / 3));
-  if (index % 3 === 0 && earlierInterest < interestStreams) return RetentionPolicy.Interest;
+function chooseRetention({ streams, queues = 0, interestStreams = 0 }, index) {
+  const earlierInterest = Math.ceil((index * interestStreams) / streams);
+  if (Math.ceil(((index + 1) * interestStreams) / streams) > earlierInterest) return RetentionPolicy.Interest;
   return index - earlierInterest < queues ? RetentionPolicy.Workqueue : RetentionPolicy.Limits;
 }
 

@@ -1,4 +1,4 @@
-/** @typedef {'restore' | 'repair' | 'repair used' | 'replace'} AccountOperation */
+/** @typedef {'restore' | 'repair' | 'repair used' | 'replace' | 'first message'} AccountOperation */
 
 /**
  * The data to back up and restore, and the network conditions.
@@ -363,6 +363,35 @@ export const workloads = [
     replicas: 3,
     inQuick: false,
     operations: ['restore', 'repair'],
+  },
+  {
+    id: 'lost-account',
+    title:
+      '120 streams of 20 messages with three replicas and a consumer, of which 40 have interest retention, loopback',
+    streams: 120,
+    interestStreams: 40,
+    messages: 20,
+    messageSize: 256,
+    consumers: 1,
+    roundTripMs: 0,
+    cluster: true,
+    replicas: 3,
+    inQuick: false,
+    operations: ['restore'],
+  },
+  {
+    id: 'lost-ordinary',
+    title: 'one ordinary stream after 16 with interest retention, each with three replicas and a consumer, loopback',
+    streams: 17,
+    interestStreams: 16,
+    messages: 20,
+    messageSize: 256,
+    consumers: 1,
+    roundTripMs: 0,
+    cluster: true,
+    replicas: 3,
+    inQuick: false,
+    operations: ['first message'],
   },
   {
     id: 'replace-few',

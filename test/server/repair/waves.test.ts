@@ -3,126 +3,24 @@ import type { ChildProcess } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { AckPolicy, RetentionPolicy, type JetStreamManager, type NatsConnection, type StreamConfig } from 'nats';
+import { RetentionPolicy } from 'nats';
 import { findOperations } from '../../../src/engine/jobs/journal/findOperations';
 import { describeServers, swapServers } from '../../support/application/useSwapSite';
-import { readPayloads } from '../../support/engine/replaceRun';
+import {
+  createBarrier,
+  fourNames as names,
+  isUpload,
+  limitAccount,
+  saved,
+  useWaveSite,
+} from '../../support/application/useWaveSite';
 import { numbered } from '../../support/engine/useMergeSite';
-import { useTool } from '../../support/engine/useTool';
 import { eventually } from '../../support/eventually';
-import { startCluster } from '../../support/servers/cluster';
-import { startNatsServer } from '../../support/servers/natsServer';
-import { startRelay, type Relay } from '../../support/servers/network/relay';
-import { connectTestClient } from '../../support/servers/testClient';
 import { newestV1Version, newestVersion } from '../../support/servers/tools';
-import { useServerVersion } from '../../support/servers/useServerVersion';
-import { deleteStream } from '../../support/streams/sampleStreams';
 import { matrixUnless } from '../../support/tiers';
-
-const names = numbered('S', 4);
-const saved = numbered('old', 3);
-const uploadRequest = /STREAM\.RESTORE\.(S\d) \S+ [1-9]/g;
-
-/** Gives each test its own servers, and the tool behind a relay. */
-function useWaveSite(version: string, replicas: number, config = '') {
-  useServerVersion(version);
-  const tool = useTool();
-  let servers: { url: string; stop(): Promise<void> };
-  let relay: Relay;
-  let nc: NatsConnection;
-  let jsm: JetStreamManager;
-  let hold: ((text: string) => Promise<unknown> | undefined) | undefined;
-  beforeEach(async () => {
-    servers = await (replicas > 1 ? startCluster : startNatsServer)({ version, config });
-    relay = await startRelay({ target: new URL(servers.url).host, hold: (bytes) => hold?.(bytes.toString('latin1')) });
-    nc = await connectTestClient({ servers: servers.url });
-    jsm = await nc.jetstreamManager({ timeout: 30_000 });
-  });
-  afterEach(async () => {
-    await nc.close();
-    await relay.cut();
-    await servers.stop();
-  });
-  const location = () => ['--name', 'test', '--directory', tool.folder('sets')];
-  const publish = (name: string, payload: string) =>
-    nc.jetstream().publish(`${name}.x`, payload, { msgID: payload.slice(0, 20) });
-  const createAll = async (payloads: string[], settings: Partial<StreamConfig> = {}) => {
-    for (const name of names) {
-      await jsm.streams.add({ name, subjects: [`${name}.*`], num_replicas: replicas, ...settings });
-      await jsm.consumers.add(name, { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
-      for (const payload of payloads) await publish(name, payload);
-    }
-  };
-  const site = {
-    tool,
-    jsm: () => jsm,
-    publish,
-    dropConnections: () => relay.dropConnections(),
-    list: async () => (await tool.run(0, 'list', ...location())).out,
-    status: async () => (await tool.run(3, 'status', ...location())).out,
-    async loseAll(settings?: Partial<StreamConfig>) {
-      await createAll(saved, settings);
-      await tool.run(0, 'backup', '--server', relay.url, ...location());
-      for (const name of names) await deleteStream(servers.url, name);
-    },
-    async recreateAll(settings?: Partial<StreamConfig>) {
-      await site.loseAll(settings);
-      await createAll(['new'], settings);
-    },
-    /** Runs a repair, or another command. Returns its output, and the number of fences at the upload of each stream. */
-    async repair(
-      exitCode: number | null,
-      onTraffic?: (text: string, child: ChildProcess) => Promise<unknown> | undefined,
-      command = ['repair'],
-    ) {
-      const confirmations = names.flatMap((name) => ['--confirm', name]);
-      const { child, ended } = tool.start(...command, '--server', relay.url, ...location(), '--yes', ...confirmations);
-      const fenceCounts = new Map<string, number>();
-      const countFences = async (uploads: string[]) => {
-        const { length } = (await jsm.streams.names().next()).filter((name) => name.includes('_FENCE_'));
-        for (const name of uploads) fenceCounts.set(name, length);
-      };
-      hold = (text) => {
-        const uploads = [...text.matchAll(uploadRequest)].map(([, name = '']) => name);
-        return onTraffic?.(text, child) ?? (uploads.length > 0 ? countFences(uploads) : undefined);
-      };
-      const { code, out, log } = await ended;
-      hold = undefined;
-      relay.dropConnections();
-      assert.equal(code, exitCode, out + log);
-      return { out, log, fenceCounts };
-    },
-    /** Asserts the messages of each stream, that it is open, and that neither a fence nor a record remains. */
-    async assertStreams(expectedOf: (name: string, actual: string[]) => string[] = () => [...saved, 'new']) {
-      assert.deepEqual((await jsm.streams.names().next()).sort(), names);
-      assert.deepEqual(await findOperations(tool.folder('sets')), { operations: [], problems: [] });
-      for (const name of names) {
-        const { config: live } = await jsm.streams.info(name);
-        assert.deepEqual([live.subjects, live.num_replicas], [[`${name}.*`], replicas]);
-        const actual = await readPayloads(servers.url, name);
-        assert.deepEqual(actual, expectedOf(name, actual), name);
-      }
-    },
-  };
-  return site;
-}
-
-/** Holds the matching request of every stream until all have sent it, which is possible only if they run concurrently. */
-function createBarrier(pattern: RegExp): (text: string) => Promise<void> | undefined {
-  const waiters: (() => void)[] = [];
-  return (text) =>
-    pattern.test(text)
-      ? new Promise((resolve) => {
-          if (waiters.push(resolve) >= names.length) for (const release of waiters) release();
-        })
-      : undefined;
-}
 
 const pauseRequest = /STREAM\.UPDATE\.S\d [^]*"name":"S\d".*_JETSTREAM_BACKUP_PAUSED_/;
 const replace = ['restore', '--existing', 'replace'];
-const limitAccount = (limit: string) =>
-  `accounts { A { jetstream { ${limit} }, users: [{ user: a, password: a }] } }\nno_auth_user: a`;
-const isUpload = (text: string) => text.search(uploadRequest) >= 0;
 
 for (const { version, replicas } of swapServers.filter((each) => each.replicas === 1 || each.version !== '2.10.29')) {
   const tag = matrixUnless(version === newestVersion || (version === newestV1Version && replicas === 1));
@@ -266,9 +164,31 @@ describe('the replace of several small streams', () => {
     await site.assertStreams((name) => (name === 'S1' ? ['new'] : saved));
   });
 
-  it('pauses them together @quick', async () => {
+  it('pauses them together', async () => {
     await site.recreateAll();
     await site.repair(0, createBarrier(pauseRequest), replace);
+    await site.assertStreams(() => saved);
+  });
+
+  it('deletes them concurrently, but never during an upload @quick', async () => {
+    await site.recreateAll();
+    const barrier = createBarrier(/STREAM\.DELETE\.S\d/);
+    let isDeleting = false;
+    let hasOverlapped = false;
+    await site.repair(
+      0,
+      (text) => {
+        hasOverlapped ||= isDeleting && /PUB \$JS\.SNAPSHOT\.RESTORE\.S\d\.(?!dry-run)/.test(text);
+        if (!text.includes('STREAM.DELETE.S4')) return barrier(text);
+        isDeleting = true;
+        // The other streams are ready for their uploads in this time.
+        return barrier(text)
+          ?.then(() => delay(1000))
+          .then(() => (isDeleting = false));
+      },
+      replace,
+    );
+    assert.equal(hasOverlapped, false);
     await site.assertStreams(() => saved);
   });
 

@@ -142,7 +142,7 @@ async function connectAndBackUp(
 ): Promise<BackupResult> {
   const startedAt = new Date();
   // A backup inside another operation must leave the last free connection to its worker.
-  const server = await ServerWatch.connect(request, ctx.signal, { prefersSharing: true });
+  const server = await ServerWatch.connect({ ...request, prefersSharing: true }, ctx.signal);
   try {
     pool?.connect(request.settings);
     const name = nameOf(server.connection.info);

@@ -50,7 +50,7 @@ export async function loadStoredFiles(
     });
   await continueAfterOutage(target, ctx.emit, () =>
     withApi(target, ctx.signal, (api) =>
-      new ServerLock(api, ctx).runExclusive(
+      new ServerLock(api, ctx).runLocked(
         'The restore',
         () => undefined,
         () => loadPending(api),

@@ -38,6 +38,7 @@ import { buildRestoreObservations } from './replace/restoreObservations';
 import { runMerge } from './runMerge';
 import { deferLastSequences, fillDeferredSequences } from './upload/fillLastSequence';
 import { uploadStreams } from './upload/uploadStreams';
+import { putUploadsFirst } from './waves/putUploadsFirst';
 import { runWave } from './waves/runWave';
 import { selectWave } from './waves/selectWave';
 import { hasOperationRecord, withRecordedRun } from './withRecordedRun';
@@ -130,7 +131,7 @@ class PlanRun {
   readonly results: StreamRestoreResult[] = [];
   /** The server's identity, without the streams that have been replaced. */
   server: KnownServer;
-  /** The streams of the current stage that have not started, in the order that the plan has checked. */
+  /** The streams of the current stage that have not started, in the order in which they run. */
   private pending: PlannedStream[] = [];
   /** Whether an outage has failed a stream since the server last responded. */
   private mayBeUnreachable = false;
@@ -147,7 +148,7 @@ class PlanRun {
   /** Alternates between plain uploads and swaps, so that no stream is closed during a plain upload. */
   async runStage(request: ReplaceRequest, streams: readonly PlannedStream[], ctx: OperationContext): Promise<void> {
     const start = this.results.length;
-    this.pending = [...streams];
+    this.pending = await putUploadsFirst({ ...request, server: this.server }, streams, ctx);
     while (this.pending.length > 0 && (await this.awaitServer(request, ctx))) {
       const firstSwap = this.pending.findIndex(needsOwnOperation);
       if (firstSwap !== 0)

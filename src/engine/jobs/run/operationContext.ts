@@ -36,6 +36,8 @@ export interface Wave {
   id: string;
   /** The queue that takes the place of the server lock, which is held for the whole wave. */
   serverQueue: Semaphore;
+  /** The fences of the swaps. One of them can hold the HA asset that another swap needs. */
+  fences: Set<{ shrink(): Promise<boolean> }>;
   /**
    * The account's streams directly before the wave. In a cluster, another listing would wait 4 seconds for a stream that is
    * being uploaded, while the others are closed.

@@ -5,7 +5,7 @@ import { neverAborted, throwIfAborted } from '../../util/async/abort';
 import type { OperationContext } from '../run/operationContext';
 import { findAssignedStream, leaderlessStreamError } from '../server/findAssignedStream';
 import { omitStreamFromIdentity } from '../server/knownServer';
-import { ServerLock, type RunShared } from '../server/serverLock';
+import { ServerLock } from '../server/serverLock';
 import { retryWhileUnavailable, withApi, type ServerTarget } from '../server/withApi';
 import { DeletionPendingError, DeletionUnknownError } from './deletionErrors';
 import type { IntakePause } from './intakePause';
@@ -16,8 +16,6 @@ interface CheckedDeletion {
   before: StreamFingerprint;
   pause: IntakePause;
   assertOwner: (api: JetStreamApi) => Promise<void>;
-  /** Runs the pause. Default: the lock stays held. */
-  runShared?: RunShared;
 }
 
 /**
@@ -30,14 +28,14 @@ interface CheckedDeletion {
  */
 export async function deleteStreamIfUnchanged(
   api: JetStreamApi,
-  { target, before, pause, assertOwner, runShared = (step) => step() }: CheckedDeletion,
+  { target, before, pause, assertOwner }: CheckedDeletion,
   ctx: OperationContext,
 ): Promise<boolean> {
   const { name } = before.info.config;
   // Replacing the subjects sends the entire configuration, which would undo any change made since the backup.
   if (!(await isStreamUnchanged(api, before.info, await api.streamInfo(name), pause.config))) return false;
   throwIfAborted(ctx.signal, `Deleting stream ${name}`);
-  await runShared(() => pause.start(api));
+  await pause.start(api);
   const currentFingerprint = await readFingerprint(api, name);
   // A replica without a leader may report an old sequence.
   const leaderlessError = leaderlessStreamError(currentFingerprint.info);
@@ -58,13 +56,13 @@ export async function withDeleteLock<T>(
   target: ServerTarget,
   stream: string,
   ctx: OperationContext,
-  work: (api: JetStreamApi, runShared: RunShared) => Promise<T>,
+  work: (api: JetStreamApi) => Promise<T>,
 ): Promise<T> {
   return await withApi(target, ctx.signal, (api) =>
-    new ServerLock(api, ctx).runExclusive(
+    new ServerLock(api, ctx).runLocked(
       `Deleting stream ${stream}`,
       () => undefined,
-      (runShared) => work(api, runShared),
+      () => work(api),
     ),
   );
 }

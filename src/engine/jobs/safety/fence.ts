@@ -58,6 +58,7 @@ export class Fence {
       matches: (config) => owner !== undefined && tryParseFence(config)?.state.owner?.token === owner.token,
       isDurable: current?.config.storage === 'file',
     });
+    ctx.wave?.fences.add(this);
     void this.keepBeating();
   }
 
@@ -131,7 +132,7 @@ export class Fence {
    */
   async raise(api: JetStreamApi, guarded: StreamConfig, prepare?: () => Promise<unknown>): Promise<boolean> {
     try {
-      await this.write(api, {}, listOverlappingSubjects(guarded), prepare);
+      await this.write(api, {}, this.withOverlap(listOverlappingSubjects(guarded)), prepare);
       return true;
     } catch (error) {
       if (toBackupError(error).serverCode !== serverCodes.subjectsOverlap) throw error;
@@ -140,7 +141,14 @@ export class Fence {
   }
 
   async lower(api: JetStreamApi): Promise<void> {
-    await this.write(api, {}, []);
+    await this.write(api, {}, this.withOverlap([]));
+  }
+
+  /** Frees the HA asset of the fence by leaving it one replica. Returns false if it no longer exists. Never throws. */
+  async shrink(): Promise<boolean> {
+    if (this.current === undefined) return false;
+    if (this.current.config.num_replicas !== 1) await this.tryWrite({}, { num_replicas: 1 });
+    return true;
   }
 
   /** Stores the progress of the operation. */
@@ -192,14 +200,18 @@ export class Fence {
     while (await delay(heartbeatIntervalMs, true, { signal, ref: false }).catch(() => false)) await this.tryWrite({});
   }
 
-  private async tryWrite(progress: Partial<FenceState>): Promise<void> {
-    await withApi(this.target, neverAborted, (api) => this.write(api, progress)).catch(() => undefined);
+  private withOverlap(subjects: readonly string[]): Partial<StreamConfig> {
+    return { subjects: [fenceNameOf(this.stream), ...subjects] };
+  }
+
+  private async tryWrite(progress: Partial<FenceState>, settings?: Partial<StreamConfig>): Promise<void> {
+    await withApi(this.target, neverAborted, (api) => this.write(api, progress, settings)).catch(() => undefined);
   }
 
   private async write(
     api: JetStreamApi,
     progress: Partial<FenceState>,
-    overlap?: string[],
+    settings?: Partial<StreamConfig>,
     prepare?: () => Promise<unknown>,
   ): Promise<void> {
     await this.writes.run(async () => {
@@ -208,7 +220,7 @@ export class Fence {
       if (this.current === undefined) return;
       const { config, state } = this.current;
       const next = {
-        config: overlap === undefined ? config : { ...config, subjects: [config.name, ...overlap] },
+        config: { ...config, ...settings },
         state: { ...state, ...progress, heartbeat: state.heartbeat + 1 },
       };
       await api.updateStream(toFenceConfig(next));

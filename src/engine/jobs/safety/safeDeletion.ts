@@ -146,8 +146,8 @@ export class SafeDeletion {
     this.original = { ...before.info, config: pause.original };
     this.consumersInUse = before.consumersInUse;
     const { request: target, stream, guard, ctx } = this;
-    return await withDeleteLock(target, stream, ctx, (api, runShared) =>
-      deleteStreamIfUnchanged(api, { target, before, pause, assertOwner: guard.assertOwner, runShared }, ctx),
+    return await withDeleteLock(target, stream, ctx, (api) =>
+      deleteStreamIfUnchanged(api, { target, before, pause, assertOwner: guard.assertOwner }, ctx),
     );
   }
 

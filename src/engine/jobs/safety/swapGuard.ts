@@ -138,6 +138,12 @@ export class SwapGuard {
     if (await this.record?.isTakenOver()) throw new TakenOverError(this.stream);
   };
 
+  /** Frees the HA assets of this fence and of the others in its wave. Returns false if there is no fence. Never throws. */
+  readonly shrinkFences = async (): Promise<boolean> => {
+    const fences = [...(this.ctx.wave?.fences ?? (this.fence ? [this.fence] : []))];
+    return (await Promise.all(fences.map((fence) => fence.shrink()))).includes(true);
+  };
+
   /** Returns whether another process is known to have taken the operation over. Never throws. */
   async isTakenOver(): Promise<boolean> {
     return await withApi(this.target, neverAborted, this.assertOwner).then(

@@ -26,9 +26,6 @@ interface HeldLock {
   shouldRelease(): Promise<boolean>;
 }
 
-/** Runs a step that creates and deletes no stream. The other streams of a wave can continue, but other runs still wait. */
-export type RunShared = (step: () => Promise<void>) => Promise<void>;
-
 /** A handle through which one task acquires and releases the server lock. */
 export interface ServerLockHandle {
   /**
@@ -60,38 +57,27 @@ export class ServerLock {
   }
 
   /**
-   * Runs `work` while holding the lock. Starts immediately if the lock is free.
+   * Runs work that creates or deletes streams while holding the lock. The swaps of a wave can do that concurrently.
    *
    * @param description Description of the work, such as `The restore of stream ORDERS`.
    * @throws BackupError `cancelled` while waiting, or any error that `work` throws
    */
-  async runExclusive<T>(
-    description: string,
-    onWait: () => void,
-    work: (runShared: RunShared) => Promise<T>,
-  ): Promise<T> {
-    const lock = this.createHandle(description, onWait);
-    await lock.acquire();
-    const runShared: RunShared = async (step) => {
-      if (this.ctx.wave === undefined) return await step();
-      await lock.release();
-      await step();
-      await lock.acquire();
-    };
+  async runLocked<T>(description: string, onWait: () => void, work: () => Promise<T>): Promise<T> {
+    const release = await this.acquire(description, onWait, 1);
     try {
-      return await work(runShared);
+      return await work();
     } finally {
-      await lock.release();
+      await release();
     }
   }
 
-  /** Creates a lock handle for work that needs the lock for only part of its duration. */
+  /** Creates the lock handle for a restore, which excludes all other work but needs the lock for only part of its duration. */
   createHandle(description: string, onWait: () => void): ServerLockHandle {
     let request: { release?: () => Promise<void> } | undefined;
     return {
       acquire: async () => {
         const own: typeof request = (request = {});
-        const release = await this.acquire(description, onWait);
+        const release = await this.acquire(description, onWait, Infinity);
         // An upload can fail while it waits, and its lock would then block all other streams of the run.
         if (request === own) own.release = release;
         else await release();
@@ -104,9 +90,10 @@ export class ServerLock {
     };
   }
 
-  private async acquire(description: string, onWait: () => void): Promise<() => Promise<void>> {
+  /** @param share The part of the queue's capacity. Only the queue of a wave has room for more than one task. */
+  private async acquire(description: string, onWait: () => void, share: number): Promise<() => Promise<void>> {
     if (!this.api.requiresExclusiveRestore) return () => Promise.resolve();
-    const leaveQueue = await this.localQueue.acquire();
+    const leaveQueue = await this.localQueue.acquire(share);
     try {
       throwIfAborted(this.ctx.signal, description);
       if (this.ctx.wave === undefined) this.heldLock ??= await this.acquireMachineLock(description, onWait);

@@ -33,6 +33,8 @@ const maxAttempts = 3;
 interface WatchOptions {
   settings: ConnectionSettings;
   serverAwayMs?: number;
+  /** See `ShareOptions.prefersSharing`. */
+  prefersSharing?: boolean;
 }
 
 /**
@@ -74,14 +76,10 @@ export class ServerWatch {
    *
    * @param changes Whether the run modifies the server, so that cancellation must leave time to report or clean up its
    * changes.
-   * @param prefersSharing See `ShareOptions.prefersSharing`.
    * @throws BackupError if the connection fails or the attempt is canceled.
    */
-  static async connect(
-    request: WatchOptions,
-    signal: AbortSignal,
-    { changes = false, prefersSharing = false } = {},
-  ): Promise<ServerWatch> {
+  static async connect(request: WatchOptions, signal: AbortSignal, { changes = false } = {}): Promise<ServerWatch> {
+    const { prefersSharing = false } = request;
     const idle = signal.aborted ? undefined : takeIdleConnection(request.settings);
     const connection = idle ?? (await connectForRun(request.settings, signal, { pingIntervalMs, prefersSharing }));
     const graceMs = changes ? changeGraceMs : queryGraceMs;

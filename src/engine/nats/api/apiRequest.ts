@@ -27,6 +27,8 @@ export const serverCodes = {
   peerRemapFailed: 10075,
   /** The cluster has too few suitable servers for the replicas. */
   noPeers: 10005,
+  /** Among other causes, the server of an unreplicated stream has reached `max_ha_assets`, so the stream cannot be scaled up (2.15+). */
+  insufficientResources: 10023,
   /** The subject and the body of a request name different streams. Servers validate the body first. */
   streamMismatch: 10056,
   allPeersOffline: 10118,

@@ -21,7 +21,7 @@ interface PollOptions<T> extends DelayOptions {
    * Returns whether polling stops with this result, either because it is the expected result or because the caller's
    * deadline has passed.
    */
-  isDone: (result: T) => boolean;
+  isDone: (result: T) => boolean | Promise<boolean>;
 }
 
 interface RetryOptions extends DelayOptions {
@@ -36,7 +36,7 @@ interface RetryOptions extends DelayOptions {
 export async function poll<T>(read: () => Promise<T>, options: PollOptions<T>): Promise<T> {
   for (let attempts = 1; ; attempts += 1) {
     const result = await read();
-    if (options.isDone(result)) return result;
+    if (await options.isDone(result)) return result;
     await pause(options, attempts);
   }
 }

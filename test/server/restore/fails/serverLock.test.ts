@@ -34,7 +34,7 @@ describe('a restore to a standalone server', () => {
         await eventually(() => assert.throws(() => api.connection.info, { code: 'connectionLost' }));
         const lock = new ServerLock(api, createContext());
         assert.equal(
-          await lock.runExclusive(
+          await lock.runLocked(
             'A run',
             () => undefined,
             () => Promise.resolve('done'),
@@ -66,7 +66,7 @@ describe('a restore to a standalone server', () => {
           run = finishRun((ctx) => uploadStreams(request, plan, ctx), undefined, onEvent).finally(resolve);
         });
       const lock = new ServerLock(api, createContext());
-      await lock.runExclusive('Another run', () => undefined, startOtherRun);
+      await lock.runLocked('Another run', () => undefined, startOtherRun);
       const { result, messages } = await (run ?? assert.fail('the other run did not start'));
       await api.connection.close();
       assert.match(

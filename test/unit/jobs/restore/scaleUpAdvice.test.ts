@@ -16,7 +16,7 @@ describe('the advice to stop the publishers of an interest stream that gains rep
         streamInfo: () => Promise.resolve({ config }),
         updateStream: () => Promise.reject(new BackupError('serverError', 'No tier applies.', { serverCode: 10120 })),
       };
-      const { nextSteps } = await replicateStream(api as unknown as JetStreamApi, { config } as PlannedUpload, 3);
+      const { nextSteps } = await replicateStream(api as unknown as JetStreamApi, { config } as PlannedUpload, 3, {});
       return hasAdvice(nextSteps.join());
     };
     assert.deepEqual([await isInResult('interest'), await isInResult('limits')], [true, false]);

@@ -17,9 +17,7 @@ describe('the server lock without a usable cache folder', () => {
     writeFileSync(temp('file'), '');
     const run = () =>
       finishRun((ctx) =>
-        new ServerLock(api, ctx, temp('file', 'turns')).runExclusive('A run', assert.fail, () =>
-          Promise.resolve('done'),
-        ),
+        new ServerLock(api, ctx, temp('file', 'turns')).runLocked('A run', assert.fail, () => Promise.resolve('done')),
       );
     const first = await run();
     const second = await run();
@@ -34,10 +32,10 @@ describe('the server lock', () => {
   it('passes over a task that ended while it was waiting', async () => {
     const lock = new ServerLock(api, createContext(), temp('turns'));
     const failed = lock.createHandle('A failed upload', assert.fail);
-    await lock.runExclusive('The first upload', assert.fail, () => {
+    await lock.runLocked('The first upload', assert.fail, () => {
       void failed.acquire();
       return failed.release();
     });
-    assert.equal(await lock.runExclusive('The next upload', assert.fail, () => Promise.resolve('done')), 'done');
+    assert.equal(await lock.runLocked('The next upload', assert.fail, () => Promise.resolve('done')), 'done');
   });
 });

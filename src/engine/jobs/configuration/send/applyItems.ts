@@ -33,7 +33,7 @@ export async function applyItems(
   // If the run is canceled while it waits for the lock, continue anyway. Each stream then reports that it was canceled.
   const streamsApplied = streams.some(({ change }) => change.action === 'create')
     ? new ServerLock(run.api, run.ctx)
-        .runExclusive('Creating streams', () => undefined, applyStreams)
+        .runLocked('Creating streams', () => undefined, applyStreams)
         .catch((error: unknown) => (isCancelled(error) ? applyStreams() : Promise.reject(toBackupError(error))))
     : applyStreams();
   await Promise.all([streamsApplied, ...(await mapYielding(runs.values(), (each) => each.applyRest()))]);

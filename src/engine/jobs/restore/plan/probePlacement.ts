@@ -9,6 +9,7 @@ import type { Emit } from '../../../progress';
 import { retry } from '../../../util/async/retry';
 import { countOf } from '../../../util/text/format';
 import { describeStreamPlacement } from '../checks/checkPlacement';
+import type { RestoreRequest } from './restorePlan';
 import { deleteProbe } from './space/deleteProbe';
 import { buildProbeStream, storageReportDelayMs } from './space/spaceProbe';
 
@@ -72,13 +73,19 @@ export async function probeServerRules(
 
 /**
  * Returns a function that decides whether a rejected placement is requested again, because the cluster may still count a deleted
- * stream. The requests must be {@link storageReportDelayMs} apart.
+ * stream, or because fences have given up their HA assets. The requests must be {@link storageReportDelayMs} apart.
  */
-export function createPlacementRetry(api: JetStreamApi): (error: Pick<PlainError, 'serverText'>) => boolean {
+export function createPlacementRetry(
+  api: JetStreamApi,
+  { shrinkFences }: Pick<RestoreRequest, 'shrinkFences'>,
+): (error: Pick<PlainError, 'serverText' | 'serverCode'>) => Promise<boolean> {
   let attempts = 0;
-  return (error) => {
+  return async (error) => {
     attempts += 1;
     if (mayAwaitAssetReport(api, error)) return attempts < maxAssetAttempts;
+    const lacksAsset = isAtAssetLimit(error) || error.serverCode === serverCodes.insufficientResources;
+    if (lacksAsset && api.rules.deletionFreesHaAssets)
+      return attempts < maxAssetAttempts && (await shrinkFences?.()) === true;
     return isTooLargeToPlace(error) && attempts < maxStorageAttempts;
   };
 }

@@ -48,6 +48,8 @@ import type { WarningFields } from '../../run/planNotes';
 
 export interface RestoreRequest {
   settings: ConnectionSettings;
+  /** Whether the steps use a connection of the enclosing operation instead of opening their own. Default: false. */
+  prefersSharing?: boolean;
   /** Absolute path of a backup set, a stream's folder, or an account backup folder of the NATS CLI. */
   source: string;
   /** Names of the streams to restore. Default: all streams of the source. */
@@ -134,6 +136,8 @@ export interface RestoreRequest {
   consumers?: ConsumerConfig[] | undefined;
   /** Throws if another process has taken over the operation that this upload is a part of. */
   assertOwner?: (api: JetStreamApi) => Promise<void>;
+  /** Frees the HA assets of the operation's fences. Returns false if there is no fence. */
+  shrinkFences?: () => Promise<boolean>;
   /** Receives the last sequence of each upload that may have become a stream, even a partial one that is then removed. */
   onReadable?: (lastSeq: bigint) => void;
   /** Receives the name of each existing stream as soon as its replace or merge has succeeded. */

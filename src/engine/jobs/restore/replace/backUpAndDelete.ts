@@ -207,10 +207,10 @@ class DeletionAttempts {
   private async pauseAndSave(info: StreamInfo, pause: IntakePause): Promise<StreamFingerprint | undefined> {
     const { request, stream, ctx } = this.deletion;
     // Acquiring the lock waits for another restore on this machine while the stream still accepts messages.
-    const paused = await withDeleteLock(request, stream, ctx, async (api, runShared) => {
+    const paused = await withDeleteLock(request, stream, ctx, async (api) => {
       // The pause sends the entire configuration, which would undo any change since it was recorded.
       if (!isSameStream(info, await api.streamInfo(stream), info.config)) return undefined;
-      await runShared(() => pause.start(api));
+      await pause.start(api);
       return await readFingerprint(api, stream);
     });
     const saved = paused && (await this.save({ ...paused.info, config: info.config }, pause.state === 'paused'));

@@ -110,7 +110,7 @@ async function uploadAndOpen(
       )
     : withConditions(wanted, { hasClosingObstacle: true });
   const { streams } = await uploadStreams(
-    { ...request, assertOwner: guard.assertOwner, onReadable: guard.markReadable },
+    { ...request, assertOwner: guard.assertOwner, shrinkFences: guard.shrinkFences, onReadable: guard.markReadable },
     { ...plan, server: guard.target.server, streams: [{ ...planned, action: 'restore', upload: sent }] },
     ctx,
   );

@@ -11,7 +11,7 @@ import { isMetaLeaderMissing } from '../../server/findAssignedStream';
 import { describeScaleUpRisk, isRiskyScaleUp } from '../../server/interestAdvice';
 import { retryRequest } from '../../server/retryRequest';
 import { createPlacementRetry } from '../plan/probePlacement';
-import type { PlannedUpload } from '../plan/restorePlan';
+import type { PlannedUpload, RestoreRequest } from '../plan/restorePlan';
 import { storageReportDelayMs } from '../plan/space/spaceProbe';
 import { diffValues } from './diffValues';
 import { describeUnreplicatedInterest, holdMessages } from './holdMessages';
@@ -50,9 +50,14 @@ export function estimateReplicationSeconds({ config, summary }: PlannedUpload): 
  *
  * @throws BackupError if the stream is unavailable.
  */
-export async function replicateStream(api: JetStreamApi, upload: PlannedUpload, replicas: number): Promise<Shortfall> {
+export async function replicateStream(
+  api: JetStreamApi,
+  upload: PlannedUpload,
+  replicas: number,
+  swap: Pick<RestoreRequest, 'shrinkFences'>,
+): Promise<Shortfall> {
   const { name } = upload.config;
-  const shouldRetryPlacement = createPlacementRetry(api);
+  const shouldRetryPlacement = createPlacementRetry(api, swap);
   try {
     await retry(() => scaleUp(api, name, replicas), {
       delayMs: storageReportDelayMs,

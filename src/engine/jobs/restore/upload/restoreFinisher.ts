@@ -48,7 +48,7 @@ export class RestoreFinisher {
     private readonly ctx: OperationContext,
     private readonly querySignal: AbortSignal,
     private readonly cleanupSignal: AbortSignal,
-    private readonly assertOwner: RestoreRequest['assertOwner'],
+    private readonly swap: Pick<RestoreRequest, 'assertOwner' | 'shrinkFences'>,
     private readonly retry: typeof retryRequest,
   ) {}
 
@@ -231,11 +231,11 @@ export class RestoreFinisher {
     if (isDisturbed(first)) rejectDisturbedUpload(upload);
     const text = `Replicating stream ${name} to ${replicas} servers`;
     this.ctx.emit({ kind: 'message', level: 'info', text, brief: '' });
-    await this.assertOwner?.(this.api);
+    await this.swap.assertOwner?.(this.api);
     const { differences, nextSteps } = await reportWait(
       this.ctx,
       { stream: name, reason: 'replicas', usualSeconds: estimateReplicationSeconds(upload) },
-      replicateStream(this.api, upload, replicas),
+      replicateStream(this.api, upload, replicas, this.swap),
     );
     const found = first.differences.length > 0 ? first : await compare();
     // The new replicas of a consumer can elect a leader before they have received its position (seen on 2.12.15).

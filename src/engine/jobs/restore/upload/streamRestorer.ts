@@ -120,7 +120,7 @@ export class StreamRestorer {
     const server = omitStreamFromIdentity(request.server, ...names);
     const retry = createCheckedRetry(api, server, assertOwner && !plainRestore ? undefined : this.reconnection);
     this.checkedRetry = retry;
-    this.finisher = new RestoreFinisher(api, pool, ctx, this.querySignal, this.cleanupSignal, assertOwner, retry);
+    this.finisher = new RestoreFinisher(api, pool, ctx, this.querySignal, this.cleanupSignal, request, retry);
   }
 
   /** Restores one stream. Never throws: failures are reported in the result. */
@@ -187,6 +187,7 @@ export class StreamRestorer {
     )
       this.request.onReadable?.(summary.lastSeq);
     const { error } = uploadResult;
+    if (error === undefined) await permits.lock.release();
     this.disk.hasStalled ||= error !== undefined && isStalledRestore(error);
     const hasReturned =
       error !== undefined && isOutage(error) && (await this.reconnection?.awaitReturn(error)) === true;
@@ -307,10 +308,10 @@ export class StreamRestorer {
 
   /** Uploads an archive, and repeats the request while a cluster may still count the stream that was deleted for it. */
   private async uploadOncePlaced(...upload: Parameters<StreamRestorer['uploadArchive']>): Promise<RestoreTaskResult> {
-    const shouldRetry = createPlacementRetry(this.api);
+    const shouldRetry = createPlacementRetry(this.api, this.request);
     return await poll(() => this.uploadArchive(...upload), {
       delayMs: storageReportDelayMs,
-      isDone: ({ error }) => error === undefined || !this.request.followsDeletion || !shouldRetry(error),
+      isDone: async ({ error }) => error === undefined || !this.request.followsDeletion || !(await shouldRetry(error)),
     });
   }
 

@@ -105,12 +105,18 @@ async function swapTogether(
   ctx: OperationContext,
 ): Promise<StreamRestoreResult[]> {
   const interruptedUploads = await findInterruptedUploads(request.safetyFolder, request.settings.context);
-  const wave: Wave = { id: crypto.randomUUID(), serverQueue: new Semaphore(1), listing, interruptedUploads };
+  const wave: Wave = {
+    id: crypto.randomUUID(),
+    serverQueue: new Semaphore(streams.length),
+    fences: new Set(),
+    listing,
+    interruptedUploads,
+  };
   const limiter = new InFlightLimiter({ streams: maxWaveStreams, bytes: maxInFlightBytes });
   const running = new Semaphore(streams.length);
   const bytesOf = (planned: PlannedStream) => Math.max(planned.upload?.summary.archiveBytes ?? 0, liveBytesOf(planned));
   let hasOutage = false;
-  const run = async (planned: PlannedStream) => {
+  const run = async (planned: PlannedStream, index: number) => {
     const slot = limiter.createSlot(bytesOf(planned));
     let leave = await running.acquire();
     // A missing stream acquires its slot only for the upload.
@@ -133,9 +139,13 @@ async function swapTogether(
     // The other streams can get a new creation time at any moment.
     const others = streams.filter((each) => each !== planned).map(({ name }) => name);
     const known = omitStreamFromIdentity(server, ...others);
-    const result = await swap({ ...request, confirmDamaged }, planned, known, { ...ctx, wave, slot }).catch(
-      (thrown: unknown) => createFailedResult(planned, thrown),
-    );
+    // Each swap uses a connection while it waits, and the applications need theirs too.
+    const prefersSharing = index >= maxWaveStreams;
+    const result = await swap({ ...request, confirmDamaged, prefersSharing }, planned, known, {
+      ...ctx,
+      wave,
+      slot,
+    }).catch((thrown: unknown) => createFailedResult(planned, thrown));
     hasOutage ||= result.error !== undefined && isOutage(result.error);
     slot.release({ hasArrived: result.actual !== undefined });
     leave();
