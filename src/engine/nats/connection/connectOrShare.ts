@@ -1,6 +1,8 @@
 import { toBackupError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import { throwIfAborted } from '../../util/async/abort';
+import { poll } from '../../util/async/retry';
+import { freeConnectionWait } from './accountLimits';
 import { cancelOnAbort, connectServer, type ConnectOptions } from './connect';
 import type { ServerConnection } from './serverConnection';
 
@@ -26,6 +28,7 @@ const groups = new Map<string, Group>();
  */
 export async function connectOrShare(settings: ConnectionSettings, options: ShareOptions): Promise<ServerConnection> {
   const key = keyOf(settings, options.purpose);
+  if (isReconnectingAtLimit(key)) await awaitReconnection(key, options.signal);
   try {
     return register(key, share(key, settings, options) ?? (await connectServer(settings, options)));
   } catch (error) {
@@ -40,6 +43,20 @@ export async function connectOrShare(settings: ConnectionSettings, options: Shar
 export function recordConnectionLimit(settings: ConnectionSettings, purpose: ConnectOptions['purpose']): void {
   const group = groups.get(keyOf(settings, purpose));
   if (group !== undefined) group.isAtLimit = true;
+}
+
+function isReconnectingAtLimit(key: string): boolean {
+  const group = groups.get(key);
+  return group?.isAtLimit === true && ![...group.connections].some(({ isConnected }) => isConnected);
+}
+
+/** Lets the clients of this thread reconnect first. A new one would take the place of one of them, whose steps would then fail. */
+async function awaitReconnection(key: string, signal: AbortSignal | undefined): Promise<void> {
+  const deadline = performance.now() + freeConnectionWait.timeoutMs;
+  await poll(() => Promise.resolve(isReconnectingAtLimit(key)), {
+    delayMs: freeConnectionWait.delayMs,
+    isDone: (isReconnecting) => !isReconnecting || signal?.aborted === true || performance.now() > deadline,
+  });
 }
 
 function share(key: string, settings: ConnectionSettings, options: ShareOptions): ServerConnection | undefined {
