@@ -116,7 +116,7 @@ describe('copy latest', () => {
     await site.run(0, ...copy);
   });
 
-  it('omits the damaged set of a retired stream with the --exclude that its error names @quick', async () => {
+  it('omits the damaged set of a retired stream with the --exclude that its error names', async () => {
     truncateSync(archiveOf(await site.backUp(), 'EVENTS'), 1);
     const newest = await site.backUp('--exclude', 'ORDERS');
     assert.match(await site.run(4, ...copy), /back up ORDERS again, or omit retired streams with --exclude/);
@@ -125,7 +125,7 @@ describe('copy latest', () => {
     assert.match(await site.run(2, 'copy', newest, 'other', '--exclude', 'ORDERS'), /--exclude only/);
   });
 
-  it('does not advise --exclude for a damaged set from before an open loss @quick', async () => {
+  it('does not advise --exclude for a damaged set from before an open loss', async () => {
     const before = await site.backUp();
     await site.delete('ORDERS');
     await site.create('ORDERS', 1);
@@ -142,7 +142,7 @@ describe('copy latest', () => {
     assert.match(await site.run(1, ...copy), /is not an intact copy of the set/);
   });
 
-  it('reads the copy of an extra set whose large archive has been modified @quick', async () => {
+  it('reads the copy of an extra set whose large archive has been modified', async () => {
     await withClient(site.server.url, async (nc) => {
       for (let count = 0; count < 2; count += 1) await nc.jetstream().publish('ORDERS', randomBytes(600_000));
     });

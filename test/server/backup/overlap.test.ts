@@ -37,7 +37,7 @@ describe('the concurrent transfers of a backup', () => {
     });
   });
 
-  it('overlap medium increments on one connection @quick', async () => {
+  it('overlap medium increments on one connection', async () => {
     await withServer(async (url) => {
       const names = await createMediumStreams(url, 12, 1);
       await backUp(url, { incremental: true });
@@ -56,7 +56,7 @@ describe('the concurrent transfers of a backup', () => {
     });
   });
 
-  it('do not count the overwritten messages of an increment as throughput @quick', async () => {
+  it('do not count the overwritten messages of an increment as throughput', async () => {
     await withServer(async (url) => {
       const names = await createMediumStreams(url, 2, 1);
       const overwrite = (count: number) =>
@@ -88,7 +88,7 @@ describe('the concurrent transfers of a backup', () => {
     });
   });
 
-  it('count the connection of the medium increments toward parallel @quick', async () => {
+  it('count the connection of the medium increments toward parallel', async () => {
     await withServer(async (url) => {
       await createMediumStreams(url, 1, 1);
       await backUp(url, { incremental: true });
@@ -108,7 +108,7 @@ describe('the concurrent transfers of a backup', () => {
     });
   });
 
-  it('request the next large snapshot without a reply on the control connection @quick', async () => {
+  it('request the next large snapshot without a reply on the control connection', async () => {
     await withServer(async (url) => {
       for (const name of ['A', 'B']) await createBigStream(url, { name, megabytes: 4.1 });
       const secondSnapshot = createGate();
@@ -181,7 +181,7 @@ describe('the concurrent transfers of a backup', () => {
     });
   });
 
-  it('report the progress of a medium stream before its end @quick', async () => {
+  it('report the progress of a medium stream before its end', async () => {
     await withServer(async (url) => {
       await createMediumStreams(url, 1, 2);
       const reported = createGate();

@@ -57,7 +57,7 @@ eachCluster('leftovers of a failed restore', (cluster, version) => {
     for (const nc of connections) await nc.close();
   });
 
-  it('are distinguished from new streams and restores in progress, and are deleted only if unused @quick @versions', async () => {
+  it('are distinguished from new streams and restores in progress, and are deleted only if unused @versions', async () => {
     const singleReplicaLeftoverKind = hasArchiveV2(version) ? 'partial' : 'name';
     for (const name of ['THREE', 'USED'])
       await withClient(cluster().url, (nc) => waitForLeaderWithMissingPeer(nc, name));

@@ -14,7 +14,7 @@ import { writeContextFiles } from '../../support/vscode/contextFiles';
 const limit = 2 * 1024 * 1024;
 const assess = ['assess', '--context', 'prod'];
 
-describe('the steps of an assessment @quick', () => {
+describe('the steps of an assessment', () => {
   const cleanUp = useCleanUp();
   const tool = useTool();
   const { run, runWithJson } = tool;

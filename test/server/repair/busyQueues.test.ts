@@ -97,7 +97,7 @@ describe('the repair of a queue whose workers are running', () => {
       await site.restart();
     },
   }))
-    it(`is not advised again after a repair ${title} @quick`, async () => {
+    it(`is not advised again after a repair ${title}`, async () => {
       const original = await loseBacklog();
       await run();
       await site.drain('JOBS');
@@ -109,7 +109,7 @@ describe('the repair of a queue whose workers are running', () => {
     });
 
   for (const [title, isLost] of Object.entries({ 'reports no loss': false, 'closes no loss': true }))
-    it(`${title} after a trial restore to another account through another port @quick`, async () => {
+    it(`${title} after a trial restore to another account through another port`, async () => {
       const accounts = ['app', 'trial'].map(
         (name) => `${name}: { jetstream: enabled, users: [{ user: ${name}, password: secret }] }`,
       );
@@ -133,7 +133,7 @@ describe('the repair of a queue whose workers are running', () => {
     });
 
   for (const [remedy, exitCode] of Object.entries({ ignore: 0, accept: 7 }))
-    it(`comes with the advice to ${remedy} a loss that was repaired from a copy of the backups @quick`, async () => {
+    it(`comes with the advice to ${remedy} a loss that was repaired from a copy of the backups`, async () => {
       const advice = new RegExp(`If you have already repaired this loss, ${remedy} it`);
       await loseBacklog();
       await createQueue();

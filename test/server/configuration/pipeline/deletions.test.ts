@@ -60,7 +60,7 @@ for (const version of [newestV1Version, newestVersion]) {
       assert.equal((await tool.manage((jsm) => jsm.consumers.info('ORDERS', 'old'))).num_pending, 20);
     });
 
-    it('creates the successor in an interest stream first, so that it keeps the messages @quick', async () => {
+    it('creates the successor in an interest stream first, so that it keeps the messages', async () => {
       await setUp({ retention: 'interest' });
       remove('old.json');
       write({ 'new.json': consumer('new') });
@@ -68,7 +68,7 @@ for (const version of [newestV1Version, newestVersion]) {
       assert.deepEqual([await count(), await listConsumers()], [20, ['new']]);
     });
 
-    it('deletes the consumer of an interest stream whose publisher keeps running @quick', async () => {
+    it('deletes the consumer of an interest stream whose publisher keeps running', async () => {
       await setUp({ retention: 'interest' });
       remove('old.json');
       await withClient(tool.url(), (nc) => whilePublishing(nc, () => retire(0, 'ORDERS/old')));
@@ -169,7 +169,7 @@ describe('the guards of apply --delete', () => {
     assert.deepEqual(await listConsumers(), ['old']);
   });
 
-  it('deletes nothing if another change fails when it is sent @quick', async () => {
+  it('deletes nothing if another change fails when it is sent', async () => {
     await setUp();
     remove('old.json');
     write({ 'huge.json': { name: 'HUGE', max_bytes: 2 ** 52 } });
@@ -177,7 +177,7 @@ describe('the guards of apply --delete', () => {
     assert.deepEqual(await listConsumers(), ['old']);
   });
 
-  it('deletes nothing while another item is left different @quick', async () => {
+  it('deletes nothing while another item is left different', async () => {
     await setUp({ retention: 'interest' });
     write({ 'new.json': consumer('new', { filter_subject: 'orders.paid' }) });
     await tool.apply(0);
@@ -189,7 +189,7 @@ describe('the guards of apply --delete', () => {
     assert.deepEqual([await count(), await listConsumers()], [20, ['new', 'old']]);
   });
 
-  it('keeps the origin of a new follower, and names the follower once it has caught up @quick', async () => {
+  it('keeps the origin of a new follower, and names the follower once it has caught up', async () => {
     await setUp();
     remove('old.json', 'orders.json');
     const sources = [{ name: 'ORDERS' }];
@@ -328,7 +328,7 @@ describe('the guards of apply --delete', () => {
 describe('a planned deletion', () => {
   const tool = useRetirement(newestVersion);
 
-  it('keeps a consumer that another client has changed since the plan @quick', async () => {
+  it('keeps a consumer that another client has changed since the plan', async () => {
     await tool.setUp();
     tool.remove('old.json');
     const settings = plainSettings(tool.url());

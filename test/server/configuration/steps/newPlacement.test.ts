@@ -58,7 +58,7 @@ describe('an update that can give an interest stream new replicas', () => {
     assert.equal((await readConfig('LIMITED')).retention, 'interest');
   });
 
-  it('needs that confirmation in a restore too @quick', async () => {
+  it('needs that confirmation in a restore too', async () => {
     await create('UPDATED', limited);
     await tool.run(0, 'backup', '--stream', 'UPDATED', '--directory', 'backups');
     const restore = ['restore', 'latest', '--directory', 'backups', '--existing', 'update', '--tag', 'a', '--yes'];
@@ -99,13 +99,13 @@ describe('an update that can give an interest stream new replicas', () => {
     assert.deepEqual(await readConfig('UNPLACED'), before);
   });
 
-  it('sends the live placement if the file lists the tags in another order @quick', async () => {
+  it('sends the live placement if the file lists the tags in another order', async () => {
     const config = await create('ORDERED', { placement: { tags: ['a', 'b'] } });
     assert.equal(await runs.change({ ...config, description: 'new', placement: { tags: ['b', 'a'] } }), '');
     assert.deepEqual((await readConfig('ORDERED')).placement, { tags: ['a', 'b'] });
   });
 
-  it('neither moves the stream nor warns if the file has an empty placement @quick', async () => {
+  it('neither moves the stream nor warns if the file has an empty placement', async () => {
     for (const config of [await create('ABSENT'), await create('REMOVED', { placement: { tags: ['a'] } })]) {
       assert.equal(await runs.change({ ...config, description: 'new', placement: { cluster: '', tags: [] } }), '');
       const { config: stored, cluster: group } = await requestApi<StreamInfo>(nc, `STREAM.INFO.${config.name}`);
@@ -138,7 +138,7 @@ describe('an update that can give an interest stream new replicas', () => {
     assert.deepEqual([state.messages, group && 'desired' in group], [1, false]);
   });
 
-  it('sends the live mirror too if the file spells it differently @quick', async () => {
+  it('sends the live mirror too if the file spells it differently', async () => {
     const mirror = { name: 'ELSEWHERE', opt_start_time: '2026-01-01T00:00:00Z' };
     const config = await create('COPY', { retention: 'limits', mirror });
     const respelled = { ...mirror, opt_start_time: '2026-01-01T02:00:00+02:00', subject_transforms: [] };

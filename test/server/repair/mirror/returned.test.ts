@@ -27,7 +27,7 @@ eachServerTiered('the repair of a stream whose mirror has later messages than it
     ['recreated', () => site.recreate(), []],
     ['recreated and used again', () => site.recreate().then(() => site.publish(newer)), newer],
   ] as const)
-    it(`brings them back into a stream that is ${state}${state === 'missing' ? ' @quick' : ''}`, async () => {
+    it(`brings them back into a stream that is ${state}`, async () => {
       await site.createGap();
       await lose();
       const { out } = await site.tool.start('assess', ...site.target()).ended;

@@ -206,7 +206,7 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
       await assertKeepBacklog('named', 'new');
     });
 
-    it(`gets all replicas if that happens directly before the retention changes${quick}`, async () => {
+    it('gets all replicas if that happens directly before the retention changes', async () => {
       const { code, out } = await site.start(restore, (step) =>
         step === 'before the retention is set back' ? declare() : undefined,
       ).ended;
@@ -215,7 +215,7 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
       await assertKeepBacklog('named');
     });
 
-    it(`gets all replicas from the resolution of a killed restore${quick}`, async () => {
+    it('gets all replicas from the resolution of a killed restore', async () => {
       await site.kill(restore, 'directly after the upload');
       await awaitConsumer();
       await declare('new');
@@ -223,14 +223,14 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
       await assertKeepBacklog('named', 'new');
     });
 
-    it(`gets its own configuration from the resolution of a restore that was killed after that change${quick}`, async () => {
+    it('gets its own configuration from the resolution of a restore that was killed after that change', async () => {
       await site.kill(restore, 'before the hold is released');
       await site.run(0, 'restore', '--resolve', 'finish');
       await assertKeepBacklog('named');
     });
 
     for (const drop of ['before the hold', 'before the hold is released'] as const)
-      it(`gets all replicas if the link drops ${drop}${drop === 'before the hold' ? '' : quick}`, async () => {
+      it(`gets all replicas if the link drops ${drop}`, async () => {
         const { reached, ended } = site.start(restore, (step) => {
           if (step !== drop) return undefined;
           site.dropLink();
@@ -265,7 +265,7 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
         await assertKeepBacklog('named');
       });
 
-    it(`keeps its backlog, without that retention, if max_consumers has no room for the hold${quick}`, async () => {
+    it('keeps its backlog, without that retention, if max_consumers has no room for the hold', async () => {
       const { code, out } = await site.start([...restore, '--config', '{"max_consumers":2}'], (step) =>
         step === 'before the retention is set back' ? declare() : undefined,
       ).ended;
@@ -281,7 +281,7 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
       await assertKeepBacklog('named');
     });
 
-    it(`keeps that retention until a resolution can create the hold, if a new consumer takes its room${quick}`, async () => {
+    it('keeps that retention until a resolution can create the hold, if a new consumer takes its room', async () => {
       const { code, out } = await site.start([...restore, '--config', '{"max_consumers":3}'], (step) =>
         step === 'directly after the upload' ? awaitConsumer().then(() => declare('new')) : undefined,
       ).ended;

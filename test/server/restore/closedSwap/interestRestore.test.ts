@@ -90,7 +90,7 @@ describe(`a plain restore of an interest stream on nats-server ${newestV1Version
     await site.assertOpen();
   });
 
-  it('prints the command that removes the fence after a kill that left the stream open @quick', async () => {
+  it('prints the command that removes the fence after a kill that left the stream open', async () => {
     await loseStreams(site);
     await site.kill(['restore'], 'before the fence is deleted');
     const { out } = await site.run(0, 'restore', '--existing', 'skip');
@@ -115,7 +115,7 @@ describe(`a plain restore into an account with at most 8 streams on nats-server 
     assert.doesNotMatch((await restoreAndWatch(site)).output, /Stop the|could not stay closed/);
   });
 
-  it('succeeds without publishers if the room for its fence was taken after the plan @quick', async () => {
+  it('succeeds without publishers if the room for its fence was taken after the plan', async () => {
     const set = await loseStreams(site);
     const request = {
       ...restoreRequest(plainSettings(site.url()), set),

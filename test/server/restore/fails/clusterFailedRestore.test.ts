@@ -162,7 +162,7 @@ eachCluster('a restore that fails', (cluster, version) => {
       });
 
     for (const confirmed of [[], ['BIG']])
-      it(`because the connection was lost keeps the messages that its other replicas accept ${confirmed.length > 0 ? 'with a confirmation @quick' : 'without a confirmation'}`, async () => {
+      it(`because the connection was lost keeps the messages that its other replicas accept ${confirmed.length > 0 ? 'with a confirmation' : 'without a confirmation'}`, async () => {
         const publishers = await startPublishers(cluster().url, ['big']);
         await disconnectMidUpload(confirmed);
         const acknowledged = (await publishers.finish()).get('big') ?? [];

@@ -48,7 +48,7 @@ describe('a restore that a cluster assigns to a crashed server', () => {
     return { isRepeated: retryPattern.test(log), messages: await cluster.accounts.readMessageCount('LOG') };
   }
 
-  it('is repeated if the other servers have created the stream empty @quick', async () => {
+  it('is repeated if the other servers have created the stream empty', async () => {
     assert.deepEqual(await restoreAfterEmptyCreation(0, []), { isRepeated: true, messages: 2 });
   });
 

@@ -79,7 +79,7 @@ describe('replacing a stream that is listed as missing', () => {
       assert.equal(result.archives[0]?.messages, 100);
     });
 
-    it(`does not delete a stream that is unresponsive but not reported as lost on nats-server ${version}${version === newestVersion ? ' @quick' : ''}`, async () => {
+    it(`does not delete a stream that is unresponsive but not reported as lost on nats-server ${version}`, async () => {
       const { leader, url, plan } = await startClusterWithBackup(version, 1);
       leader.signal('SIGKILL');
       const { error } = await (await plan()).run();

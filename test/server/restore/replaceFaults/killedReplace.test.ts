@@ -169,7 +169,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.equal((await listOperations()).length, 1);
   });
 
-  it('does not pass its sequences on to the same replace on another server @quick', async () => {
+  it('does not pass its sequences on to the same replace on another server', async () => {
     await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'WITNESS' }));
     await killReplace('DELETE').finally(() => deleteStream(server().url, 'WITNESS'));
     await withNatsServer({ version }, async ({ url }) => {
@@ -179,7 +179,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     });
   });
 
-  it('keeps its record if an attempt to resolve it has a safety backup of its own @quick', async () => {
+  it('keeps its record if an attempt to resolve it has a safety backup of its own', async () => {
     await killReplace('DELETE');
     const resolves = { id: basename((await listOperations())[0]?.folder ?? ''), hasOriginal: false };
     await deleteFence(server().url, 'ORDERS');
@@ -190,7 +190,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.equal((await listOperations())[0]?.attempts?.length, 1);
   });
 
-  it('is not finished by the command for the fence that another replace leaves @quick', async () => {
+  it('is not finished by the command for the fence that another replace leaves', async () => {
     const later = await backUpStream(server().url, 'ORDERS', temp('later'));
     await killReplace('DELETE');
     source = later;
