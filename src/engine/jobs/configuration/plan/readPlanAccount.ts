@@ -4,7 +4,7 @@ import { hasApplyMark, withoutApplyMark } from '../../../config/fields/applyMark
 import { diffConfigurations, isSameValue } from '../../../config/fields/differences';
 import { parseEntityKey } from '../../../config/names/entityKey';
 import { objectField } from '../../../config/verdict/server/normalForm';
-import type { JsonObject, StreamConfig, StreamInfo, StreamListing } from '../../../model';
+import type { JsonObject, StreamInfo, StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { findMaxReplicas } from '../../../nats/cluster/clusterSize';
 import { inParallel } from '../../../util/async/inParallel';
@@ -86,7 +86,7 @@ export async function readPlanAccount(
     delayMs: 500,
     isDone: ({ readErrors }) => (readings += 1) >= maxReadings || ![...readErrors.consumer.keys()].some(isUnfinished),
   });
-  const wanted = sources.flatMap(({ kind, config }) => (kind === 'stream' ? (config as StreamConfig) : []));
+  const wanted = sources.flatMap(({ kind, config }) => (kind === 'stream' ? config : []));
   return {
     ...live,
     obsoleteStarts,
