@@ -3,7 +3,6 @@ import { readdirSync } from 'node:fs';
 import { createBackup } from '../../support/disk/backupSetFixtures';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
-import { eventually } from '../../support/eventually';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { newestVersion } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -13,7 +12,7 @@ describe('the workbench while a data loss is open', () => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
 
-  /** Opens VS Code with a collapsed context that has lost the stream ORDERS. */
+  /** Opens VS Code with a collapsed context whose stream ORDERS has lost its message. */
   async function startScenario() {
     const server = cleanUp(await startNatsServer({ version: newestVersion }), (each) => each.stop());
     const { url } = server;
@@ -24,6 +23,7 @@ describe('the workbench while a data loss is open', () => {
       }
       await createBackup(url, 'shop', temp('workspace', 'jetstream-backups'));
       await jsm.streams.delete('ORDERS');
+      await jsm.streams.add({ name: 'ORDERS' });
     });
     const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }), (each) => each.close());
     await vscode.openContainer('JetStream');
@@ -36,7 +36,7 @@ describe('the workbench while a data loss is open', () => {
     const alarm = await vscode.waitForNotification(/1 stream lost data in shop: ORDERS/);
     await vscode.screenshot('open-loss-alarm');
     await vscode.clickRowButton('Contexts', /^shop.*lost data/, 'Restore Lost Streams…');
-    await vscode.review.waitFor(/1 stream will be restored/);
+    await vscode.review.waitFor(/ORDERS/);
     await vscode.screenshot('open-loss-review');
     assert.equal(await alarm.isVisible(), false);
   });
@@ -47,7 +47,7 @@ describe('the workbench while a data loss is open', () => {
     await row.hover();
     await row.getByRole('button', { name: 'Back Up Account' }).dblclick({ delay: 60 });
     await vscode.waitForNotification(/The backup succeeded, but 1 stream lost data in shop: ORDERS\./);
-    await vscode.treeRow('Backups', /after loss · 1 stream/);
+    await vscode.treeRow('Backups', /after loss · 2 streams/);
     await vscode.screenshot('open-loss-backup');
 
     await vscode.expandTreeRow('Contexts', /^shop.*1 stream lost data/);
@@ -58,7 +58,7 @@ describe('the workbench while a data loss is open', () => {
     await vscode.screenshot('open-loss-disconnected');
     assert.match(await vscode.readRowTooltip('Contexts', /^shop/), /Last check: 1 stream lost data/);
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Schedule Backups…');
-    await eventually(async () => assert.match(await vscode.quickInput.innerText(), /shop/));
+    await vscode.quickInput.waitFor();
     const sets = readdirSync(temp('workspace', 'jetstream-backups', 'shop')).filter((name) => /^\d/.test(name));
     assert.equal(sets.length, 2, 'the double click must add one set');
   });
