@@ -12,7 +12,7 @@ export { isSetFolderName, manifestName, parseSetFolderTime } from './backupSet/l
 export { configurationFileName, contextFolderName } from './backupSet/layout/names';
 export { hasSet } from './backupSet/location/locationOf';
 export { identifySource, type IdentifiedSource } from './backupSet/manifest/identifySource';
-export { isPartial, type ManifestStream, type SetEncryption } from './backupSet/manifest/manifest';
+export { isCompleteBackup, type ManifestStream, type SetEncryption } from './backupSet/manifest/manifest';
 export { listSavedConsumers, type SavedConsumers } from './backupSet/manifest/savedConsumers';
 export type { Manifest } from './backupSet/manifest/manifest';
 export type { SetSummary } from './backupSet/manifest/summarizeManifest';
@@ -107,7 +107,7 @@ export {
   type ErrorCode,
   type PlainError,
 } from './errors';
-export { assessBackup, isCompleteBackup } from './jobs/backup/assessBackup';
+export { assessBackup } from './jobs/backup/assessBackup';
 export { temporaryBackupOptions, type BackupRequest } from './jobs/backup/backupRequest';
 export {
   assessApply,
@@ -317,6 +317,7 @@ export {
   discardRestorePlan,
   isChanged,
   isOnlyMerged,
+  isSavedFirst,
   needsConfirmation,
   type PlannedStream,
   type RestorePlan,
@@ -348,13 +349,14 @@ export { hasNoConsumers } from './jobs/server/hasNoConsumers';
 export { describeKnownServer, identifyDeployment, readLiveAccount } from './jobs/server/knownServer';
 export { readComparableOwner } from './jobs/server/readOwner';
 export { findSetNameProblem, resolveRenameTarget } from './jobs/sets/findSetNameProblem';
-export { assessPrune } from './jobs/sets/prune/assessPrune';
+export { assessPrune, listSubfolders } from './jobs/sets/prune/assessPrune';
 export { assessSetDeletion, deleteSet, deleteSets, type SetDeletionImpact } from './jobs/sets/prune/assessSetDeletion';
 export { planPruning, type PruneRequest } from './jobs/sets/prune/planPruning';
 export { pruneSets } from './jobs/sets/prune/pruneSets';
 export { runPruneJob, runPrunePlan } from './jobs/sets/runPruneJob';
 export { testLocation, type LocationTestResult } from './jobs/sets/testLocation';
 export { assessVerification, findDamage } from './jobs/sets/verify/assessVerification';
+export { describeUnsavedStreams } from './jobs/source/describeUnsavedStreams';
 export { openBackup, OpenedBackup } from './jobs/source/openBackup';
 export type {
   BackupHistory,

@@ -19,7 +19,7 @@ import type { CatalogSet, RestorePoint } from './restorePoint';
 
 const fileName = 'index.gz';
 /** The first line. Increment the number if the form of an entry changes. */
-const heading = Buffer.from('jetstream-backup index 3\n');
+export const indexHeading = Buffer.from('jetstream-backup index 4\n');
 const maxFileBytes = 64 * 1024 * 1024;
 const maxContentBytes = 256 * 1024 * 1024;
 
@@ -47,9 +47,9 @@ export async function readSetIndex(contextFolder: string, signal?: AbortSignal):
   try {
     const stored = await storageOf(contextFolder).read(catalogPath(contextFolder, fileName), maxFileBytes, { signal });
     const content = await promisify(gunzip)(stored, { maxOutputLength: maxContentBytes, chunkSize: 1024 * 1024 });
-    if (!content.subarray(0, heading.length).equals(heading)) return entries;
+    if (!content.subarray(0, indexHeading.length).equals(indexHeading)) return entries;
     const yielder = new EventLoopYielder();
-    let at = heading.length;
+    let at = indexHeading.length;
     const readLine = () => {
       const start = at;
       at = content.indexOf('\n', start) + 1 || content.length;
@@ -78,7 +78,7 @@ export async function writeSetIndex(contextFolder: string, entries: ReadonlyMap<
       encoded,
       newline,
     ]);
-    const stored = await promisify(gzip)(Buffer.concat([heading, ...lines.flat()]), { level: 3 });
+    const stored = await promisify(gzip)(Buffer.concat([indexHeading, ...lines.flat()]), { level: 3 });
     await locationOf(contextFolder).createCatalogFolder(contextFolder);
     await storageOf(contextFolder).write(catalogPath(contextFolder, fileName), stored);
   } catch {

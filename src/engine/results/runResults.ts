@@ -420,6 +420,8 @@ export interface MirrorReport {
 
 export interface RestoreResult {
   streams: StreamRestoreResult[];
+  /** Sentences about the streams that a request for all streams has left out, because the set has no messages of them. */
+  gaps?: string[];
   seconds: number;
 }
 
@@ -438,6 +440,8 @@ export interface ExportTgzResult {
   /** Absolute paths of the files written. */
   files: string[];
   streams: ExtractedStream[];
+  /** See {@link RestoreResult.gaps}. */
+  gaps?: string[];
   seconds: number;
 }
 
@@ -445,6 +449,8 @@ export interface ExtractToStoreResult {
   /** Absolute paths of the extracted stream folders. */
   directories: string[];
   streams: ExtractedStream[];
+  /** See {@link RestoreResult.gaps}. */
+  gaps?: string[];
   seconds: number;
 }
 
@@ -492,6 +498,9 @@ export interface DeleteBackupResult {
   sets: RemovedSet[];
 }
 
+/** `good` means that the files match the manifest and that no verification or drill has failed. */
+export type BackupCondition = 'good' | 'incomplete' | 'unverified' | 'damaged' | 'future' | 'archived';
+
 /** Decision of the retention rule for one backup set. */
 export interface PrunedSet {
   /** Absolute path of the set. */
@@ -501,6 +510,7 @@ export interface PrunedSet {
   started: string;
   /** Total size of the set's files. */
   bytes: number;
+  condition: BackupCondition;
   action: 'keep' | 'remove';
   /** Reason for the action, in one sentence. */
   why: string;

@@ -84,6 +84,14 @@ export function parentOf(path: string): string {
   return isRemote(path) && parseS3Address(path).key === '' ? path : dirname(path);
 }
 
+/** Returns the deepest path that contains or equals each of the given paths. */
+export function commonAncestor([first = '', ...others]: readonly string[]): string {
+  let folder = first;
+  const contains = (path: string) => isWithin(path, folder);
+  while (!others.every(contains) && parentOf(folder) !== folder) folder = parentOf(folder);
+  return folder;
+}
+
 /**
  * Returns the canonical form of an address that a user wrote, or undefined if the text is a local path.
  *

@@ -133,7 +133,7 @@ function describeBackup(backup: ListedBackup) {
   const ageHours = Math.round((Date.now() - time) / 360_000) / 10;
   const commonFields = { path, kind, time: new Date(time), ageHours, state: condition.state, reason: condition.reason };
   if (backup.kind !== 'set') return { ...commonFields, context: undefined };
-  return { ...commonFields, ...backup.summary, ...(condition.gaps && { gaps: condition.gaps }) };
+  return { ...commonFields, ...backup.summary, isIncomplete: condition.isIncomplete, gaps: condition.gaps };
 }
 
 function createVerifyTool(api: JetStreamVerbs, accessGuard: AgentAccessGuard): Tool {

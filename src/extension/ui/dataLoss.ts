@@ -16,7 +16,7 @@ interface BackupOutcome {
 }
 
 /** A stream with an open loss. */
-export type LostStream = { [Field in 'mismatch' | 'otherAccount']?: StreamRepair[Field] | undefined };
+export type LostStream = { [Field in 'mismatch' | 'otherAccount' | 'configuration']?: StreamRepair[Field] | undefined };
 
 /** The reason why a stream only seems to have lost data. */
 interface Mismatch {
@@ -60,6 +60,13 @@ export function describeContextLosses(context: string, lost: readonly LostStream
   return t('Context {0} does not match its backups.', context);
 }
 
+/** Returns the sentence about lost streams that have no good backup. */
+export function describeLackOfBackups(lost: readonly LostStream[]): string {
+  return lost.every(({ configuration }) => configuration !== undefined)
+    ? t('Only the configuration was backed up, without messages.')
+    : t('No good backup has the messages from before the loss.');
+}
+
 /**
  * Returns the two sentences that announce a data loss.
  *
@@ -78,7 +85,7 @@ export function describeDataLoss(
   );
   const remedy =
     good.length === 0
-      ? t('The backups from before the loss are damaged or unverified.')
+      ? describeLackOfBackups(backups)
       : t('The last good backups from before the loss have {0}.', messages);
   const names = formatFirstNames(
     lost.map(({ stream }) => stream),

@@ -46,7 +46,7 @@ export class DataLossRow extends Row {
   }
 }
 
-function describeBackup({ name, backup }: ListedStream): TooltipLine {
-  if (backup === undefined) return [name, t('damaged or unverified')];
+function describeBackup({ name, backup, configuration }: ListedStream): TooltipLine {
+  if (backup === undefined) return [name, configuration === undefined ? t('no good backup') : t('configuration only')];
   return [name, joinWithDots(countOf(backup.messages, 'message'), describeTimestamp(backup.startedAt))];
 }

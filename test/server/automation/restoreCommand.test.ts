@@ -206,7 +206,7 @@ describe('the restore command', () => {
       await withClient(url, (_, jsm) => Promise.all(['PAY', 'SHIP'].map((name) => jsm.streams.add({ name }))));
       return (await runWithJson<BackupResult>(3, 'backup', '--server', url)).result.directory ?? '';
     });
-    assert.match((await run(3, 'restore', set, '--dry-run')).out, /Stream PAY is not restored/);
+    assert.match((await run(3, 'restore', set, '--dry-run')).out, /Stream PAY is left out/);
     assert.match((await run(3, 'restore', '--yes')).out, /stream PAY (failed|was backed up)[^]*Restored 1 stream/);
   });
 

@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { mock } from 'node:test';
+import { gunzipSync } from 'node:zlib';
 import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
 import { checkStatus, planPruning, readLocation, verifyBackup } from '../../../src/engine';
 import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
 import { summarizeManifest } from '../../../src/engine/backupSet/manifest/summarizeManifest';
 import { readCatalogSet } from '../../../src/engine/catalog/readCatalogSet';
-import { decodeCatalogSet, encodeCatalogSet, readSetIndex } from '../../../src/engine/catalog/setIndex';
+import { decodeCatalogSet, encodeCatalogSet, indexHeading, readSetIndex } from '../../../src/engine/catalog/setIndex';
 import { incidentContext as context, readFixtures, storedFolderName, type Fixture } from '../../releases/fixtureRecord';
 import { createQueue, createRewoundStream } from '../../releases/incidentSteps';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -25,8 +26,6 @@ import { withNatsServer } from '../../support/servers/natsServer';
 import { findTestedPatchVersion, natsServerVersions } from '../../support/servers/tools';
 import { readStream } from '../../support/streams/sampleStreams';
 import { tierOfRelease } from './releaseTier';
-
-const releasesWithEarlierIndex = ['fb52ec9'];
 
 /** Gives each test a copy of a stored location, and reads it as of the time at which it was written. */
 function useLocation(fixture: string, { path, recordedAt }: { path: string; recordedAt: number }) {
@@ -89,13 +88,13 @@ function describeIncidents({ folder, record }: Fixture): void {
         assert.deepEqual(await listKeptSets(), [beforeDeletion, beforePurge, newest]);
       });
 
-      const hasEarlierIndex = releasesWithEarlierIndex.includes(commit);
+      const storedIndex = readFileSync(join(folder, storedFolderName, loss.path, context, '.catalog', 'index.gz'));
+      const hasEarlierIndex = gunzipSync(storedIndex).indexOf(indexHeading) !== 0;
       const indexTitle = hasEarlierIndex
         ? 'has an index in an earlier format, which status ignores and rebuilds from the manifests'
         : 'has an index whose entries mean the same as the manifests';
       // The entries are compared directly: in a copy, the manifests are new files, so readers would discard them.
       it(indexTitle, async () => {
-        assert.ok(existsSync(pathOf('.catalog', 'index.gz')));
         if (hasEarlierIndex) {
           assert.equal((await readSetIndex(pathOf())).size, 0);
           await readStatus();

@@ -76,6 +76,14 @@ eachServerTiered('configuration comparison', (server) => {
     );
   });
 
+  it("reads only the requested streams' files of a set", async () => {
+    const { directory = '' } = (await runBackup(backupRequest(settings(), temp('backups')))).result;
+    const comparison = await compareWithLive(directory, { streams: ['ORDERS'] });
+    assert.deepEqual(statesOf(comparison), ['ORDERS same', 'ORDERS/DISPATCH same', 'ORDERS/NEW same']);
+    assert.deepEqual(comparison.problems, []);
+    assert.deepEqual(new Set(comparison.source.configurations.map(({ stream }) => stream)), new Set(['ORDERS']));
+  });
+
   it('treats an omitted field as its default and formats the live configuration like the file', async () => {
     const folder = temp('written');
     mkdirSync(folder);

@@ -64,8 +64,8 @@ describe('the index of sets', () => {
     truncated: (stored) => stored.subarray(0, -9),
     'changed in one bit': (stored) => Buffer.from(stored).fill(stored[200]! ^ 1, 200, 201),
     'from a later release': () => gzipSync('jetstream-backup index 999\n'),
-    'not JSON': () => gzipSync('jetstream-backup index 3\ntext\ntext\n'),
-    'made of other JSON': () => gzipSync(`jetstream-backup index 3\n{"name":"${basename(sets[0]!)}"}\n{}\n`),
+    'not JSON': () => gzipSync('jetstream-backup index 4\ntext\ntext\n'),
+    'made of other JSON': () => gzipSync(`jetstream-backup index 4\n{"name":"${basename(sets[0]!)}"}\n{}\n`),
   };
   for (const [name, damage] of Object.entries(faults)) {
     it(`is rebuilt if it is ${name}`, async () => {

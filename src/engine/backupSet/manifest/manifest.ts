@@ -156,6 +156,15 @@ export function isPartial({ outcome, error }: Pick<ManifestStream, 'outcome' | '
   return outcome === 'backedUp' || (outcome === 'configurationOnly' && error.code !== 'notSupported');
 }
 
+/** Returns whether a stream's backup is complete. A failed, canceled or partially saved stream has an `error`. */
+export function isCompleteBackup({
+  error,
+  notRestorable,
+  compared,
+}: Pick<ManifestStream, 'error' | 'notRestorable' | 'compared'>): boolean {
+  return error === undefined && notRestorable === undefined && compared !== 'notCompared';
+}
+
 /** Returns whether a stream that a backup covers had lost data that was neither restored nor accepted at that time. */
 export function isAfterLoss({ verdict, streams, options }: Manifest): boolean {
   const findings: unknown = verdict?.['findings'];

@@ -1,4 +1,4 @@
-import { isAfterLoss, isPartial, type Manifest, type StreamOutcome } from './manifest';
+import { isAfterLoss, isCompleteBackup, type Manifest, type StreamOutcome } from './manifest';
 
 /** Brief summary of a set. */
 export interface SetSummary {
@@ -25,7 +25,9 @@ export interface SetSummary {
   outcomes: Record<StreamOutcome, number>;
   /** Number of backed-up streams that were verified while they were written. */
   verified: number;
-  /** Number of streams that were saved only in part. */
+  /** Present if the set lacks anything that was requested, as the result of its backup and a verification report. */
+  isIncomplete?: true;
+  /** Number of streams that were saved only in part, which includes a memory stream without its messages. */
   partial: number;
   messages: number;
   bytes: number;
@@ -38,7 +40,7 @@ export function summarizeManifest(manifest: Manifest): SetSummary {
   const summary = { verified: 0, partial: 0, messages: 0, bytes: 0, archiveBytes: 0 };
   for (const stream of streams) {
     outcomes[stream.outcome]++;
-    if (isPartial(stream)) summary.partial++;
+    if (stream.error !== undefined && stream.outcome !== 'failed' && stream.outcome !== 'cancelled') summary.partial++;
     if (stream.outcome !== 'backedUp') continue;
     if (stream.verified) summary.verified++;
     summary.messages += stream.messages;
@@ -53,6 +55,7 @@ export function summarizeManifest(manifest: Manifest): SetSummary {
     serverVersion: server.version,
     outcomes,
     ...summary,
+    ...((manifest.mayLackStreams !== undefined || !streams.every(isCompleteBackup)) && { isIncomplete: true }),
     ...(parents.length > 0 && { increments: { count: parents.length, parents: [...new Set(parents)] } }),
     ...(safety && { safety }),
     ...(safety && streams.length === 1 && streams[0] && { safetyStream: streams[0].name }),

@@ -23,7 +23,7 @@ import {
 import { listFolder } from '../layout/listFolder';
 import { consumerFileName, streamFileName } from '../layout/names';
 import { locationOf } from '../location/locationOf';
-import type { Manifest } from '../manifest/manifest';
+import { createStreamLookup, type Manifest } from '../manifest/manifest';
 import { readManifest } from '../manifest/manifestFile';
 import { readListedStreams, readSet } from '../read/readSet';
 import type { SourceStream } from '../read/source';
@@ -32,23 +32,32 @@ import { readConfigurationFiles, readIfConfiguration } from './readConfiguration
 /** The configurations in a backup set and, if its manifest is readable, the context it was created from. */
 export type SetConfigurations = CollectedConfigurations & { context?: string };
 
+/** The part of a set to read. Default: the whole set. */
+export interface SetPart {
+  /** Name of a folder in `data`. Limits the result to that stream. */
+  onlyStreamFolder?: string | undefined;
+  /** Omits the other streams that the manifest lists. */
+  neededStreams?: readonly string[] | undefined;
+}
+
 /**
  * Collects the configurations in a backup set from its `config` folder. For streams that have no file there, uses their
  * `backup.json`, their archives and the manifest.
  *
- * @param onlyStreamFolder Name of a folder in `data`. Limits the result to that stream.
  * @returns Undefined if the folder's `manifest.json` belongs to another program.
  * @throws BackupError `fileAccess`, `cancelled`
  */
 export async function readSetConfigurations(
   path: string,
-  onlyStreamFolder?: string,
+  { onlyStreamFolder, neededStreams }: SetPart = {},
   signal?: AbortSignal,
 ): Promise<SetConfigurations | undefined> {
   const manifest = await tryReadManifest(path);
   if (manifest === undefined) return undefined;
-  const filteredManifest = manifest instanceof BackupError ? undefined : filterManifest(manifest, onlyStreamFolder);
-  const read = await readConfigFolder(path, onlyStreamFolder, signal);
+  const whole = manifest instanceof BackupError ? undefined : manifest;
+  const isNeeded = createFileFilter(whole, neededStreams);
+  const filteredManifest = whole && filterManifest(whole, { onlyStreamFolder, neededStreams }, isNeeded);
+  const read = await readConfigFolder(path, onlyStreamFolder, isNeeded, signal);
   const { found, problems } = await resolveConsumerStreams(read);
   const streamsWithFiles = new Set(found.flatMap((each) => (each.kind === 'stream' ? [each.stream] : [])));
   const streams =
@@ -88,7 +97,27 @@ async function tryReadManifest(path: string): Promise<Manifest | BackupError | u
   }
 }
 
-function filterManifest(manifest: Manifest, onlyStreamFolder: string | undefined): Manifest {
+/** A predicate for a path relative to the set. */
+type FileFilter = (path: string) => boolean;
+
+/** Returns a filter that rejects the files of the streams that the manifest lists and that are not needed. */
+function createFileFilter(manifest: Manifest | undefined, neededStreams: SetPart['neededStreams']): FileFilter {
+  if (manifest === undefined || neededStreams === undefined) return () => true;
+  const streamOf = createStreamLookup(manifest);
+  const needed = new Set([...neededStreams, undefined]);
+  return (path) => needed.has(streamOf(path));
+}
+
+function filterManifest(
+  manifest: Manifest,
+  { onlyStreamFolder, neededStreams }: SetPart,
+  isNeeded: FileFilter,
+): Manifest {
+  if (neededStreams !== undefined) {
+    const needed = new Set(neededStreams);
+    const streams = manifest.streams.filter(({ name }) => needed.has(name));
+    return { ...manifest, streams, files: manifest.files.filter(({ path }) => isNeeded(path)) };
+  }
   if (onlyStreamFolder === undefined) return manifest;
   return {
     ...manifest,
@@ -108,6 +137,7 @@ function belongsToStream(part: string, path: string): boolean {
 async function readConfigFolder(
   path: string,
   onlyStreamFolder: string | undefined,
+  isNeeded: FileFilter,
   signal: AbortSignal | undefined,
 ): Promise<ConfigurationReadResult[]> {
   const { folders, linkedFolders } = await listFolder(path);
@@ -128,7 +158,8 @@ async function readConfigFolder(
     const text = `${file} was added to a backup set and was not read. Move it out of the set.`;
     return { file, problem: { file, error: new BackupError('notABackup', text) } };
   });
-  return [...(await readConfigurationFiles(listing, readOne)), ...unread];
+  const files = listing.files.filter((name) => isNeeded(`${configFolder}/${name}`));
+  return [...(await readConfigurationFiles({ path: folder, files }, readOne)), ...unread];
 }
 
 async function readStreamsWithoutFiles(

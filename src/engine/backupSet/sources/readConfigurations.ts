@@ -19,11 +19,13 @@ import { locationOf } from '../location/locationOf';
 import { awaitSource, classifySource, type ClassifiedSource } from '../read/classifySource';
 import { skippedFolderNames } from '../read/findBackups';
 import { readFileConfigurations, readFolderConfigurations, readSurroundingFiles } from './fromFiles';
-import { readSetConfigurations, type SetConfigurations } from './fromSet';
+import { readSetConfigurations, type SetConfigurations, type SetPart } from './fromSet';
 
 export interface SourceHints extends StreamHints {
   /** Whether a folder without configurations is a valid source. One with a skipped template never is. */
   mayBeEmpty?: boolean;
+  /** The streams that the caller needs. The files of a set's other streams are not read. Default: all streams. */
+  neededStreams?: readonly string[] | undefined;
 }
 
 /**
@@ -55,7 +57,7 @@ async function readClassifiedConfigurations(
   const { path } = source;
   if (source.kind === 'packed') return await readPackedConfigurations(source.copy, hints);
   if (source.kind === 'file') return await readFileSource(path, hints);
-  const set = await readEnclosingSet(path, signal);
+  const set = await readEnclosingSet(path, signal, hints);
   if (set !== undefined) return set;
   if (!locationOf(path).mayBeUnfinishedSet(source.listing)) return await readFolderSource(source.listing, hints);
   const text = `${path} is not a complete backup set: it has no ${manifestName}. Choose another backup, or its ${configFolder} folder.`;
@@ -103,20 +105,25 @@ async function readFolderSource(listing: FolderListing, hints: SourceHints): Pro
 async function readEnclosingSet(
   path: string,
   signal: AbortSignal | undefined,
+  { neededStreams }: SourceHints,
 ): Promise<ConfigurationSource | undefined> {
   const parent = parentOf(path);
   const name = basename(path);
   const setSource =
-    (await readSetSource(path, signal)) ??
-    (name === configFolder || name === dataFolder ? await readSetSource(parent, signal) : undefined);
+    (await readSetSource(path, signal, { neededStreams })) ??
+    (name === configFolder || name === dataFolder ? await readSetSource(parent, signal, { neededStreams }) : undefined);
   if (setSource !== undefined) return setSource;
   if (basename(parent) !== dataFolder) return undefined;
-  const part = await tryReadSet(parentOf(parent), signal, name);
+  const part = await tryReadSet(parentOf(parent), signal, { onlyStreamFolder: name });
   return part === undefined ? undefined : await buildSource('streamFolder', path, part);
 }
 
-async function readSetSource(path: string, signal: AbortSignal | undefined): Promise<ConfigurationSource | undefined> {
-  const set = await tryReadSet(path, signal);
+async function readSetSource(
+  path: string,
+  signal: AbortSignal | undefined,
+  part: SetPart,
+): Promise<ConfigurationSource | undefined> {
+  const set = await tryReadSet(path, signal, part);
   return set === undefined ? undefined : await buildSource('set', path, set);
 }
 
@@ -127,11 +134,11 @@ async function readSetSource(path: string, signal: AbortSignal | undefined): Pro
 async function tryReadSet(
   path: string,
   signal: AbortSignal | undefined,
-  onlyStreamFolder?: string,
+  part: SetPart,
 ): Promise<SetConfigurations | undefined> {
   if (!(await hasSetManifest(path))) return undefined;
-  const set = await readSetConfigurations(path, onlyStreamFolder, signal);
-  return set === undefined || (onlyStreamFolder !== undefined && set.found.length === 0) ? undefined : set;
+  const set = await readSetConfigurations(path, part, signal);
+  return set === undefined || (part.onlyStreamFolder !== undefined && set.found.length === 0) ? undefined : set;
 }
 
 async function buildSource(

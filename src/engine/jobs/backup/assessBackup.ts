@@ -1,3 +1,4 @@
+import { isCompleteBackup } from '../../backupSet/manifest/manifest';
 import { collectSteps, createRepairStep, stepsFieldOf, type NextStep } from '../../nextStep';
 import type { AccountBackup, BackupResult, DeletedConsumers, StreamBackupResult } from '../../results/runResults';
 import { groupBy } from '../../util/groupBy';
@@ -115,11 +116,6 @@ function listConsumerSteps(deletedConsumers: readonly DeletedConsumers[]): NextS
         : consumers.map((consumer) => createConsumerStep(stream, consumer, directory)),
     )
     .slice(0, maxConsumerSteps);
-}
-
-/** Returns whether a stream's backup is complete. A partially saved stream also has an `error`. */
-export function isCompleteBackup({ error, notRestorable, compared }: StreamBackupResult): boolean {
-  return error === undefined && notRestorable === undefined && compared !== 'notCompared';
 }
 
 function findStreamProblems(result: StreamBackupResult): Finding[] {

@@ -16,6 +16,7 @@ import { optionName } from '../../util/userTerms';
 import { planRepair } from '../repairPlan/planRepair';
 import type { OperationContext } from '../run/operationContext';
 import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
+import { describeUnsavedStreams, listUnsavedStreams } from '../source/describeUnsavedStreams';
 import type { OpenedBackup } from '../source/openBackup';
 import { planRestore } from './plan/planRestore';
 import { planRestoreFromSources } from './plan/planRestoreFromSources';
@@ -96,14 +97,9 @@ async function planFromSource(
   request: TargetRequest,
   ctx: OperationContext,
 ): Promise<AnnotatedPlan> {
-  const { kind, streams: saved, manifest } = await source.inspect(undefined, ctx.signal);
-  const available = new Set(saved.map(({ name }) => name));
-  // A set also lists the streams whose backup failed or has no messages.
-  const unsaved =
-    kind === 'set'
-      ? (manifest?.streams ?? []).filter(({ name, error }) => !available.has(name) && error?.code !== 'streamNotFound')
-      : [];
-  const known = [...available, ...unsaved.map(({ name }) => name)];
+  const contents = await source.inspect(undefined, ctx.signal);
+  const available = new Set(contents.streams.map(({ name }) => name));
+  const known = [...available, ...listUnsavedStreams(contents).map(({ name }) => name)];
   reportUnmatchedSelection({ exclude: selection.exclude }, known, ctx.emit);
   const streams = hasPatternsOrExclusions(selection) ? selectStreams(available, selection) : selection.streams;
   if (streams?.length === 0) {
@@ -113,17 +109,11 @@ async function planFromSource(
     );
   }
   const plan = await planRestore({ ...request, source, ...(streams && { streams: [...streams] }) }, ctx);
-  const gaps = unsaved
-    .filter(({ name }) => isStreamSelected(name, selection) && streams?.includes(name) !== true)
-    .map(
-      ({ name, error }) =>
-        `Stream ${name} is not restored, because the set has no messages of it. ${error?.message ?? 'Use apply to create it.'}`,
-    );
   return {
     plan,
     notes: [],
     steps: await suggestOtherSets(selection, streams?.filter((name) => !available.has(name)) ?? [], ctx.signal),
-    gaps: [...gaps, ...describePatternsWithoutBackup(selection, known)],
+    gaps: [...describeUnsavedStreams(contents, selection), ...describePatternsWithoutBackup(selection, known)],
   };
 }
 

@@ -135,7 +135,7 @@ export function buildUnreadLocationChoice({ url, error }: UnreadLocation): Choic
 function buildBackupChoices(backup: ListedBackup, purpose: BackupPurpose, note = ''): Choice<string>[] {
   switch (backup.kind) {
     case 'set': {
-      const { context, outcomes, partial, safety, safetyStream } = backup.summary;
+      const { context, outcomes, safety, safetyStream } = backup.summary;
       const description = joinWithDots(
         isSetFolderName(basename(backup.path)) ? '' : basename(backup.path),
         context,
@@ -145,7 +145,7 @@ function buildBackupChoices(backup: ListedBackup, purpose: BackupPurpose, note =
         describeAge(backup.time, Date.now()),
         backup.condition.state === 'damaged' ? t('damaged') : '',
         backup.drills?.failures.size ? t('drill failed') : '',
-        outcomes.failed + outcomes.cancelled + partial > 0 || backup.condition.gaps ? t('incomplete') : '',
+        backup.condition.isIncomplete ? t('incomplete') : '',
         backup.summary.withoutConsumers ? t('without consumers') : '',
         backup.summary.encryption && t('encrypted'),
         safetyLabel(safety),

@@ -196,5 +196,5 @@ function describeUnrestorable(plan: readonly StreamRepair[]): string[] {
     loss && !backup && !configuration ? name : [],
   );
   if (names.length === 0) return [];
-  return [t('The backups of {0} from before the loss are damaged or unverified.', formatFirstNames(names, maxNames))];
+  return [t('No good backup has the messages of {0} from before the loss.', formatFirstNames(names, maxNames))];
 }

@@ -1,11 +1,11 @@
 import { basename } from 'node:path';
-import { isSetFolderName, identifySource, type PrunedSet, type RetentionRule } from '../../../engine';
+import { isSetFolderName, identifySource, listSubfolders, type PrunedSet, type RetentionRule } from '../../../engine';
 import { isWithin, resolvePath } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { PruneParameters } from '../../services/backups/backupSetManager';
 import { findLocation } from '../../services/storage/locationSetting';
-import { confirm, pickMany, type Choice } from '../../ui/questions/ask';
+import { confirm, pickMany, pickOne, type Choice } from '../../ui/questions/ask';
 import { describeStoredSize } from '../../ui/texts/describeSource';
 import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -72,18 +72,16 @@ export function createPruneBackupsCommand({
       const rule = await promptForRetentionRule(title);
       if (rule === undefined) return;
       const planned = await withWaitingIndicator(t('Scanning backups'), setManager.plan({ ...scope, rule }));
+      if (planned.length === 0) return notifier.info(t('There are no backup sets to prune.'));
       const toRemove = planned.filter(({ action }) => action === 'remove');
-      if (toRemove.length === 0) {
-        notifier.info(t('Nothing to prune. Kept {0}.', countOf(planned.length, 'backup')));
-        return;
-      }
-      const toKeep = planned.filter(({ action }) => action === 'keep');
+      const choices = buildSetChoices([...toRemove, ...planned.filter(({ action }) => action === 'keep')]);
+      if (toRemove.length === 0)
+        return void (await pickOne(title, t('Nothing to prune. Each backup is kept for the reason below.'), choices));
       const question = t(
         'The selected backups will be deleted ({0} of {1}). Deselect any that you want to keep.',
         toRemove.length,
         countOf(planned.length, 'backup'),
       );
-      const choices = [...toRemove, ...toKeep].map((set) => buildSetChoice(set, Date.now()));
       const directories = toRemove.map(({ directory }) => directory);
       const chosen = await pickMany(title, question, choices, directories);
       if (chosen === undefined) return;
@@ -155,7 +153,13 @@ async function resolvePruneScope(
   return { folders: [folder], ...(context === undefined ? {} : { context }) };
 }
 
-function buildSetChoice({ directory, context, started, bytes, action, why }: PrunedSet, now: number): Choice<string> {
+function buildSetChoices(sets: readonly PrunedSet[]): Choice<string>[] {
+  const subfolders = listSubfolders(sets);
+  return sets.map((set, index) => buildSetChoice(set, subfolders[index] ?? '', Date.now()));
+}
+
+function buildSetChoice(set: PrunedSet, subfolder: string, now: number): Choice<string> {
+  const { directory, context, started, bytes, condition, action, why } = set;
   const time = Date.parse(started);
   const name = isSetFolderName(basename(directory)) ? '' : basename(directory);
   const isKept = action === 'keep';
@@ -163,8 +167,11 @@ function buildSetChoice({ directory, context, started, bytes, action, why }: Pru
     label: describeTime(time),
     description: joinWithDots(
       isKept ? t('kept') : '',
+      condition === 'damaged' ? t('damaged') : '',
+      condition === 'incomplete' ? t('incomplete') : '',
       name,
       context,
+      subfolder === '' || subfolder === context ? '' : t('in folder {0}', subfolder),
       describeAge(time, now),
       describeStoredSize(directory, bytes),
     ),

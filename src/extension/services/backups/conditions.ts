@@ -47,7 +47,10 @@ export class BackupConditions {
       return { state: code === 'limitExceeded' ? 'notVerified' : 'damaged', reason: message };
     }
     if (found.kind !== 'set') return (await this.verifications.find(found.path)) ?? notVerified;
-    return withGaps(toSetCondition(found.health, found.summary), found.gaps);
+    const condition = withGaps(toSetCondition(found.health, found.summary), found.gaps);
+    if (!found.summary.isIncomplete && found.gaps.length === 0) return condition;
+    const reason = condition.state === 'verified' ? t('Intact but incomplete.') : condition.reason;
+    return { ...condition, reason, isIncomplete: true };
   }
 
   /** Returns the condition of each stream in a backup, and any problem that is not specific to one stream. */

@@ -174,11 +174,12 @@ export class DataLosses implements Disposable {
     this.publish(context, tracked, lost, startedAt);
     // A backup that ended during this refresh may report the loss that the refresh has found.
     if (!isNew || tracked.isHidden || isReportedByBackup || tracked.isReportedByBackup) return;
-    const backups = lost.map(({ name, backup, mismatch, otherAccount }) => ({
+    const backups = lost.map(({ name, backup, mismatch, otherAccount, configuration }) => ({
       ...(backup ?? { messages: 0, isDamaged: true }),
       stream: name,
       mismatch,
       otherAccount,
+      configuration,
     }));
     notifier.warn(describeDataLoss(context, backups), ...createAlarmActions(context, lost, notifier));
   }

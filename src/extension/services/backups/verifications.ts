@@ -10,6 +10,8 @@ export interface Condition {
   reason: string;
   /** For an entire backup, a problem outside the files of its streams. */
   outside?: string;
+  /** Present for a set that lacks anything that was requested. */
+  isIncomplete?: true;
   /** Findings of verifications that make intact archives incomplete. Absent if there are none. */
   gaps?: readonly string[];
 }

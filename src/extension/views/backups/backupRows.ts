@@ -142,17 +142,12 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
     };
   }
 
-  private get isIncomplete(): boolean {
-    const { summary, condition } = this.backup;
-    return summary.outcomes.failed + summary.outcomes.cancelled + summary.partial > 0 || condition.gaps !== undefined;
-  }
-
   private describeProblem(): string | undefined {
     const { summary, condition } = this.backup;
     if (condition.state === 'damaged' || condition.state === 'archived') return stateNames[condition.state];
     // A salvage usually loses something, which the icon shows.
     if (summary.safety === 'salvage') return t('salvaged');
-    return this.isIncomplete ? t('incomplete') : undefined;
+    return condition.isIncomplete ? t('incomplete') : undefined;
   }
 
   private describeContents(): string {
@@ -166,7 +161,7 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
     const { summary, condition } = this.backup;
     const state = stateNames[condition.state];
     if (condition.state === 'damaged' || hasFailedDrill) return { icon: icons.damaged, state };
-    if (this.isIncomplete) return { icon: icons.incomplete, state };
+    if (condition.isIncomplete) return { icon: icons.incomplete, state };
     if (summary.outcomes.backedUp === 0) return { icon: icons.configuration, state: t('configuration only') };
     const kind = isMarkedAfterLoss(summary) ? 'afterLoss' : condition.state;
     return { icon: (summary.encryption ? encryptedIcons : icons)[kind], state };

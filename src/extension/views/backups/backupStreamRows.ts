@@ -1,7 +1,7 @@
 import { ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import {
   BackupError,
-  isPartial,
+  isCompleteBackup,
   listSavedConsumers,
   readListedStreams,
   type BackupSource,
@@ -94,7 +94,8 @@ export class StreamWithDataRow extends Row {
   override item(): TreeItem {
     const { name, manifestEntry } = this.content;
     const hasFailedDrill = this.drillProblem !== undefined;
-    const isIncomplete = (manifestEntry?.error ?? this.condition?.gaps) !== undefined && this.state !== 'damaged';
+    const isComplete = isCompleteBackup(manifestEntry ?? {}) && this.condition?.gaps === undefined;
+    const isIncomplete = !isComplete && this.state !== 'damaged';
     const item = {
       id: `stream:${streamLocationOf(this.content)}`,
       label: name,
@@ -119,7 +120,10 @@ export class StreamWithDataRow extends Row {
       [t('State'), damaged ? '' : reason],
       [t('Contents'), describeStreamCounts(this.content)],
       [t('Increment'), manifestEntry?.increment && countOf(manifestEntry.increment.messages, 'new message')],
-      [t('Incomplete'), manifestEntry?.error?.message ?? this.condition?.gaps?.join(' ')],
+      [
+        t('Incomplete'),
+        manifestEntry?.error?.message ?? manifestEntry?.notRestorable ?? this.condition?.gaps?.join(' '),
+      ],
       [t('Comparison with the server'), manifestEntry?.notComparedBecause ?? manifestEntry?.differsBecause],
       [t('Sequences'), manifestEntry && t('{0} to {1}', manifestEntry.firstSeq, manifestEntry.lastSeq)],
       [t('Consumers'), manifestEntry && String(manifestEntry.consumers)],
@@ -159,7 +163,6 @@ export class StreamWithDataRow extends Row {
 
   private describeContents(): string {
     if (this.state === 'damaged') return stateNames.damaged;
-    if (this.content.manifestEntry?.compared === 'notCompared') return t('not compared');
     const counts = streamCountsOf(this.content);
     return counts === undefined ? formatBytes(this.content.archiveBytes) : abbreviateMessageCount(counts.messages);
   }
@@ -219,7 +222,7 @@ class StreamWithoutDataRow extends Row {
       description: outcome === 'configurationOnly' ? t('no data') : outcomeNames[outcome],
       icon: isDamaged
         ? icons.damaged
-        : outcome === 'configurationOnly' && !isPartial(this.entry)
+        : outcome === 'configurationOnly' && isCompleteBackup(this.entry)
           ? icons.configuration
           : icons.incomplete,
       state: isDamaged ? stateNames.damaged : outcomeNames[outcome],

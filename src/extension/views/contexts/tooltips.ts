@@ -11,7 +11,7 @@ import {
 import { formatBytes, groupDigits } from '../../../engine/helpers';
 import type { UnreadLocation } from '../../services/backups/listedBackup';
 import { formatCountUsage, formatByteUsage, describeConsumer } from '../../ui/texts/describeAccount';
-import { mismatchOf } from '../../ui/dataLoss';
+import { describeLackOfBackups, mismatchOf } from '../../ui/dataLoss';
 import { countOf, describeAge, describeTime, withLocalTimes } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip, type TooltipLine, type TooltipNote } from '../buildTooltip';
@@ -56,7 +56,7 @@ export function createLossMark(repair: Partial<StreamRepair> = {}): RowMark | un
   if (mismatch !== undefined) return { kind: 'reset', text: mismatch.text, label: t('backup mismatch') };
   const remedy =
     backup === undefined
-      ? t('The backups from before the loss are damaged or unverified.')
+      ? describeLackOfBackups([repair])
       : t(
           'The backup taken at {0} has {1} from before the loss.',
           backup.startedAt,

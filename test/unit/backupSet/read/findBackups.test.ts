@@ -60,6 +60,7 @@ describe('findBackups', () => {
           finished: '2026-11-23T12:00:04.000Z',
           serverVersion: '2.14.9',
           outcomes: { backedUp: 2, configurationOnly: 0, failed: 1, cancelled: 0 },
+          isIncomplete: true,
           partial: 0,
           verified: 2,
           messages: 6,

@@ -18,6 +18,7 @@ import {
   type VerifiedArchive,
   type VerifyResult,
 } from '../../../../src/engine';
+import { describePrunePlan } from '../../../../src/engine/jobs/sets/prune/assessPrune';
 import type { ResolutionResult } from '../../../../src/engine/jobs/recovery/interrupted/resolveOperation';
 import { createEmptyStreamResult } from '../../../../src/engine/jobs/backup/backupStreams';
 import { assessStream } from '../../../../src/engine/jobs/recovery/risks/assessStreams';
@@ -186,10 +187,19 @@ describe('the front ends, given the same prune,', () => {
     context: 'shop',
     started: '2025-01-01T00:00:00Z',
     bytes: 1,
+    condition: 'good',
     action: 'remove',
     why: 'A reason.',
     ...fields,
   });
+
+  it("distinguish a set from its copy and mark damage in the tool's plan", () => {
+    assert.deepEqual(describePrunePlan([set('/shop/A', {}), set('/shop/old/A', { condition: 'damaged' })]), [
+      'delete  A                      1 B  A reason.',
+      'delete  old/A (damaged)        1 B  A reason.',
+    ]);
+  });
+
   const error = { code: 'storageDenied', message: 'Access was denied.' } as const;
   const cases: [title: string, fields: Partial<PrunedSet>, exitCode: number, deleted: number, problem?: RegExp][] = [
     ['that deleted every approved set', { outcome: 'trashed' }, 0, 2],

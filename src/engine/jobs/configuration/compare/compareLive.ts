@@ -65,8 +65,8 @@ export async function compareConfiguration(
   request: CompareConfigurationRequest,
   ctx: OperationContext,
 ): Promise<LiveComparison> {
-  const source = await readConfigurationSource(request, ctx);
   const streams = requestedStreams(request);
+  const source = await readConfigurationSource({ ...request, neededStreams: streams }, ctx);
   const requested = streams === undefined ? undefined : new Set(streams);
   const isRequested = (each: NamedConfiguration) =>
     (requested === undefined || requested.has(each.stream)) &&

@@ -21,7 +21,7 @@ import { BackupError, toBackupError, toPlainError } from '../../../errors';
 import type { ArchiveSummary } from '../../../model';
 import type { Advice } from '../../../nextStep';
 import type { SourceProblem } from '../../../results/configurationResults';
-import { isWithin, parentOf } from '../../../storage/address';
+import { commonAncestor } from '../../../storage/address';
 import { WorkerPool } from '../../../transfer/threads/workerPool';
 import { inParallel } from '../../../util/async/inParallel';
 import { optionName } from '../../../util/userTerms';
@@ -50,6 +50,8 @@ export interface ConfigurationSourceRequest extends SourceSelection, StreamHintR
   maxArchiveBytes?: number;
   /** Whether a folder without configurations is a valid source. Default: false. */
   mayBeEmpty?: boolean;
+  /** See `SourceHints.neededStreams`. */
+  neededStreams?: readonly string[] | undefined;
 }
 
 const maxConcurrentArchives = 2;
@@ -121,7 +123,8 @@ async function readAllSources(
   ctx: OperationContext,
 ): Promise<ConfigurationSource> {
   const choices = sourceSelectionsOf(request);
-  const hints = { ...createStreamHints(request, ctx.signal), mayBeEmpty: request.mayBeEmpty === true };
+  const { mayBeEmpty = false, neededStreams } = request;
+  const hints = { ...createStreamHints(request, ctx.signal), mayBeEmpty, neededStreams };
   if (choices.length === 1) return await readSingleSource(request, hints, ctx);
   const found: FoundConfiguration[] = [];
   const problems: ConfigurationProblem[] = [];
@@ -147,14 +150,6 @@ async function readAllSources(
     archives: [],
     ...(warnings.length > 0 && { warnings }),
   };
-}
-
-/** Returns the deepest path that contains or equals each of the given paths. */
-function commonAncestor([first = '', ...others]: readonly string[]): string {
-  let folder = first;
-  const contains = (path: string) => isWithin(path, folder);
-  while (!others.every(contains) && parentOf(folder) !== folder) folder = parentOf(folder);
-  return folder;
 }
 
 async function readSingleSource(

@@ -22,7 +22,7 @@ export async function exportTgz(request: ExportTgzRequest, ctx: OperationContext
   await assertOutsideSets(request.target, 'target');
   if ((await createPrivateFolder(request.target)) !== undefined) await hideFromGit(request.target);
   const pathOf = ({ name }: { name: string }) => join(request.target, archiveFileName(name));
-  const streams = await extractStreams(request, { as: 'tgz', pathOf }, ctx);
-  const files = streams.flatMap(({ path }) => path ?? []);
-  return { files, streams, seconds: (performance.now() - startTime) / 1000 };
+  const extracted = await extractStreams(request, { as: 'tgz', pathOf }, ctx);
+  const files = extracted.streams.flatMap(({ path }) => path ?? []);
+  return { files, ...extracted, seconds: (performance.now() - startTime) / 1000 };
 }

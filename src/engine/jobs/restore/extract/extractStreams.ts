@@ -11,7 +11,7 @@ import { renameWithRetry } from '../../../disk/retryWhileFileBusy';
 import { BackupError, isCancelled, toPlainError, type PlainError } from '../../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../../model';
 import type { TransferProgress } from '../../../progress';
-import type { ExtractedStream } from '../../../results/runResults';
+import type { ExportTgzResult, ExtractedStream } from '../../../results/runResults';
 import type { StoreOwner } from '../../../serverStore/findStore';
 import type { ExtractTask } from '../../../transfer/threads/transferTasks';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
@@ -45,6 +45,8 @@ interface ExtractionTarget {
   assertStillFree?(): Promise<void>;
 }
 
+type ExtractionResult = Pick<ExportTgzResult, 'streams' | 'gaps'>;
+
 interface Extraction {
   name: string;
   warnings: string[];
@@ -62,7 +64,7 @@ export async function extractStreams(
   request: ExtractRequest,
   destination: ExtractionTarget,
   ctx: OperationContext,
-): Promise<ExtractedStream[]> {
+): Promise<ExtractionResult> {
   assertFieldSpelling('config', request.config);
   const backup = openBackup(request.source);
   const extract = (pool: WorkerPool) => verifyAndExtract(request, destination, { backup, pool }, ctx);
@@ -77,8 +79,8 @@ async function verifyAndExtract(
   destination: ExtractionTarget,
   { backup, pool }: { backup: OpenedBackup; pool: WorkerPool },
   ctx: OperationContext,
-): Promise<ExtractedStream[]> {
-  const { chosen, absent, warnings } = await chooseStreams(backup, request.streams, ctx.signal);
+): Promise<ExtractionResult> {
+  const { chosen, absent, gaps, warnings } = await chooseStreams(backup, request.streams, ctx.signal);
   // Unlike a server's data directory, an archive looks like a backup, and is passed on like one.
   if (destination.as === 'tgz' && chosen.some(({ archivePath }) => archivePath?.endsWith(encryptedSuffix)))
     await assertPlaintextAllowed(ctx.plaintextPolicy, 'export', `The backup ${backup.path} is encrypted.`);
@@ -90,7 +92,7 @@ async function verifyAndExtract(
     verified = await verifySources(chosen, verification, withoutMessages(ctx));
   } catch (error) {
     if (!isCancelled(error)) throw error;
-    return [...chosen.map(({ name }) => toFailedResult(name, toPlainError(error))), ...results];
+    return { streams: [...chosen.map(({ name }) => toFailedResult(name, toPlainError(error))), ...results] };
   }
   const extractions: Extraction[] = [];
   for (const each of verified) {
@@ -110,7 +112,8 @@ async function verifyAndExtract(
     for (const note of notes) ctx.emit({ kind: 'message', level: 'warning', text: `Stream ${name}: ${note}` });
   }
   const order = new Map(chosen.map(({ name }, index) => [name, index]));
-  return results.sort((a, b) => (order.get(a.name) ?? order.size) - (order.get(b.name) ?? order.size));
+  results.sort((a, b) => (order.get(a.name) ?? order.size) - (order.get(b.name) ?? order.size));
+  return { streams: results, ...(gaps.length > 0 && { gaps }) };
 }
 
 async function prepareExtraction(

@@ -65,8 +65,8 @@ export async function extractToStore(
   };
   const versionedRequest = { ...request, ...(serverVersion === undefined ? {} : { serverVersion }) };
   const extracted = await extractStreams(versionedRequest, destination, ctx);
-  const directories = extracted.flatMap(({ path }) => path ?? []);
-  return { directories, streams: extracted, seconds: (performance.now() - startTime) / 1000 };
+  const directories = extracted.streams.flatMap(({ path }) => path ?? []);
+  return { directories, ...extracted, seconds: (performance.now() - startTime) / 1000 };
 }
 
 /**

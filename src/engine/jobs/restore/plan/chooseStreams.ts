@@ -3,6 +3,7 @@ import type { SourceStream } from '../../../backupSet/read/source';
 import { sortOriginsFirst } from '../../../config/names/origins';
 import { BackupError } from '../../../errors';
 import { formatFirstNames } from '../../../util/text/format';
+import { describeUnsavedStreams } from '../../source/describeUnsavedStreams';
 import type { OpenedBackup } from '../../source/openBackup';
 import { createRejectedStream, type PlannedStream } from './restorePlan';
 
@@ -11,6 +12,8 @@ export interface ChosenStreams {
   chosen: SourceStream[];
   /** A rejected entry for each requested stream that the source has no data for. */
   absent: PlannedStream[];
+  /** Sentences about the streams that a request for all streams leaves out. */
+  gaps: string[];
   /** Warnings that apply to every selected stream. */
   warnings: string[];
   /** The entries of `warnings` that the result must repeat, because the user has to check something afterward. */
@@ -37,8 +40,10 @@ export async function chooseStreams(
     throw source.problem ?? new BackupError('notABackup', text);
   }
   assertWholeStreams(source.streams.filter(({ name }) => names?.includes(name) ?? true));
-  if (names === undefined)
-    return { chosen: sortInRestoreOrder(source.streams), absent: [], warnings, nextSteps, manifest };
+  if (names === undefined) {
+    const gaps = describeUnsavedStreams(source);
+    return { chosen: sortInRestoreOrder(source.streams), absent: [], gaps, warnings, nextSteps, manifest };
+  }
   const requested = new Set(names);
   const found = source.streams.filter((stream) => requested.has(stream.name));
   for (const stream of found) requested.delete(stream.name);
@@ -52,7 +57,7 @@ export async function chooseStreams(
     const text = `Stream ${name} is not in ${backup.path}. Available streams: ${availableNames}.`;
     return createRejectedStream(name, new BackupError('streamNotFound', text));
   });
-  return { chosen: sortInRestoreOrder(found), absent, warnings, nextSteps, manifest };
+  return { chosen: sortInRestoreOrder(found), absent, gaps: [], warnings, nextSteps, manifest };
 }
 
 function assertWholeStreams(streams: readonly SourceStream[]): void {

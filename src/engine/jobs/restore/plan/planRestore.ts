@@ -139,7 +139,11 @@ async function createPlan(
   pool: WorkerPool,
   ctx: OperationContext,
 ): Promise<RestorePlan> {
-  const { chosen, absent, warnings, nextSteps, manifest } = await chooseStreams(backup, request.streams, ctx.signal);
+  const { chosen, absent, gaps, warnings, nextSteps, manifest } = await chooseStreams(
+    backup,
+    request.streams,
+    ctx.signal,
+  );
   const names = resolveNewNames(request, chosen);
   const restoredNameOf = ({ name }: SourceStream) => names.get(name) ?? name;
   const connection = takeIdleConnection(request.settings) ?? (await connectForRun(request.settings, ctx.signal));
@@ -277,6 +281,7 @@ async function createPlan(
       backups: [backup],
       requests: new Map(restored.map((name) => [name, request])),
       nameChange: describeOwnNameChange(manifest, request.settings.context, identifyDeployment(api)),
+      ...(gaps.length > 0 && { gaps }),
       ...(request.isRepair && { isRepair: true }),
       ...(otherAccount && { isOtherAccount: true }),
       streams: [...merges.finished, ...streams, ...(update?.planned ?? []), ...absent].map((each) =>

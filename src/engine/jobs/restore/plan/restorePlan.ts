@@ -478,6 +478,8 @@ export interface RestorePlan {
   source: string;
   /** The planned streams, with origins before the streams that mirror or source them. */
   streams: PlannedStream[];
+  /** See `RestoreResult.gaps`. */
+  gaps?: string[];
   /** Set if the plan repairs a loss, so that it runs in the order of `listRepairStages`. */
   isRepair?: true;
   /** Set if the plan is one step of `mergeKeptBackups`, whose caller records the restore. */
@@ -566,6 +568,14 @@ export function createRejectedStream(name: string, error: BackupError): PlannedS
     warnings: [],
     error: toPlainError(error),
   };
+}
+
+/** Returns whether the restore of a stream starts with a safety backup. */
+export function isSavedFirst({ action, merge, keptBackups, emptyOriginal, unanswered }: PlannedStream): boolean {
+  if (action === 'refused') return false;
+  if (keptBackups !== undefined) return true;
+  if (action === 'merge') return merge?.entries?.some((entry) => entry.action === 'overwrite') ?? true;
+  return action === 'replace' && emptyOriginal === undefined && !unanswered;
 }
 
 /** Rejects a planned stream because of an existing stream with the same name. */

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import type { PruneBackupsResult, PrunedSet } from '../../../results/runResults';
-import { traitsOf } from '../../../storage/address';
+import { commonAncestor, isWithin, parentOf, traitsOf } from '../../../storage/address';
 import { countOf, formatBytes } from '../../../util/text/format';
 import { createAssessment, type Assessment, type Finding } from '../../run/assessment';
 
@@ -35,12 +35,21 @@ export function assessPrune({ sets }: PruneBackupsResult, approved: ReadonlySet<
   return createAssessment(failedCount === 0 ? 'ok' : 'incomplete', summary, findings);
 }
 
+/** Returns the folder of each set, relative to the one that contains them all. It distinguishes a set from its copy. */
+export function listSubfolders(sets: readonly PrunedSet[]): string[] {
+  const folders = sets.map(({ directory }) => parentOf(directory));
+  const root = commonAncestor(folders);
+  return folders.map((folder) => (isWithin(folder, root) ? folder.slice(root.length).replace(/^[\\/]/, '') : folder));
+}
+
 /** Returns one line for each set of a prune's plan. */
 export function describePrunePlan(sets: readonly PrunedSet[]): string[] {
-  const rows = sets.map(({ action, directory, bytes, why }) => {
+  const subfolders = listSubfolders(sets);
+  const rows = sets.map(({ action, directory, bytes, condition, why }, index) => {
+    const name = [subfolders[index], basename(directory)].filter(Boolean).join('/');
     return {
       action: action === 'keep' ? 'keep  ' : 'delete',
-      name: basename(directory),
+      name: condition === 'damaged' || condition === 'incomplete' ? `${name} (${condition})` : name,
       size: formatBytes(bytes),
       why,
     };

@@ -4,6 +4,7 @@ import type { ScanOptions } from '../../../backupSet/location/location';
 import { locationOf } from '../../../backupSet/location/locationOf';
 import type { Catalog } from '../../../catalog/catalog';
 import { CatalogReader } from '../../../catalog/catalogReader';
+import { conditionOfSet } from '../../../catalog/queries/conditionOf';
 import type { CatalogSet } from '../../../catalog/restorePoint';
 import { applyRetention, type RetentionDecision } from '../../../catalog/retention/applyRetention';
 import type { RetentionRule } from '../../../catalog/retention/retentionSlots';
@@ -128,7 +129,7 @@ export async function planPruningFromCatalogs(
     for (const [set, decision] of [...plan.decisions].sort(([a], [b]) => b.started - a.started)) {
       // One folder can be inside another, so a set can be evaluated twice. Keep it if the plan for either folder keeps
       // it.
-      if (sets.get(set.directory)?.action !== 'keep') sets.set(set.directory, toPrunedSet(set, decision));
+      if (sets.get(set.directory)?.action !== 'keep') sets.set(set.directory, toPrunedSet(catalog, set, decision));
     }
   }
   return { sets: [...sets.values()], catalogs, reliedOn, createdAt: performance.now() };
@@ -169,14 +170,17 @@ async function findRemovalObstacle(
 }
 
 function toPrunedSet(
-  { directory, context, started, bytes }: CatalogSet,
+  catalog: Catalog,
+  set: CatalogSet,
   { isKept, why, isHeldBack, lastBackupOf }: RetentionDecision,
 ): PrunedSet {
+  const { directory, context, started, bytes } = set;
   return {
     directory,
     context,
     started: new Date(started).toISOString(),
     bytes,
+    condition: conditionOfSet(catalog, set),
     action: isKept ? 'keep' : 'remove',
     why,
     ...(isHeldBack && { isHeldBack }),

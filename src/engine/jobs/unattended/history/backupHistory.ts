@@ -3,7 +3,7 @@ import type { RestoreRecord } from '../../../catalog/logs/restoreLog';
 import type { SafetyReason } from '../../../results/recoveryResults';
 import type { RunStatus } from '../../run/exitCodes';
 import type { StreamBackupState } from '../status/backupStatus';
-import type { BackupCondition } from '../status/listBackups';
+import type { BackupCondition } from '../../../results/runResults';
 
 export interface BackupHistory {
   context: string;

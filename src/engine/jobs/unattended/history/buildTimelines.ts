@@ -5,6 +5,7 @@ import type { FailedRun } from '../../../catalog/jobs/failedRuns';
 import { mayBeSameDeployment } from '../../../catalog/judgement/deployment';
 import type { Reset } from '../../../catalog/judgement/streamHistory';
 import type { RestoreRecord } from '../../../catalog/logs/restoreLog';
+import { conditionOf } from '../../../catalog/queries/conditionOf';
 import type { UnreadableSet } from '../../../catalog/readLocation';
 import type { CatalogSet, RestorePoint } from '../../../catalog/restorePoint';
 import type { DrillRecord } from '../../../results/drillResults';
@@ -13,7 +14,7 @@ import { joinPath } from '../../../storage/address';
 import { EventLoopYielder, mapYielding } from '../../../util/async/eventLoopYielder';
 import { groupBy } from '../../../util/groupBy';
 import { exitCodes } from '../../run/exitCodes';
-import { conditionOf, toListedSet } from '../status/listBackups';
+import { toListedSet } from '../status/listBackups';
 import type { LocationRecords } from '../status/readStatus';
 import type { DrillEvent, HistoryRun, ResetEvent, RestoreEvent, SetEvent, StreamPoint } from './backupHistory';
 

@@ -1,4 +1,5 @@
 import { contextFolderIn } from '../../../backupSet/layout/names';
+import { isCompleteBackup } from '../../../backupSet/manifest/manifest';
 import { scopeFileNameOf, type BackupScope } from '../../../catalog/backupScope';
 import { readJobs, recordJobRun, type JobRecord, type JobRun } from '../../../catalog/jobs/jobLog';
 import { markRunInProgress } from '../../../catalog/jobs/runMarkers';
@@ -9,7 +10,7 @@ import type { BackupResult, StreamBackupResult } from '../../../results/runResul
 import { assertNotAsOf } from '../../../storage/address';
 import { raceWithAbort, waitUnlessAborted } from '../../../util/async/abort';
 import { hasPatternsOrExclusions } from '../../../util/streamSelection';
-import { assessBackup, isCompleteBackup } from '../../backup/assessBackup';
+import { assessBackup } from '../../backup/assessBackup';
 import { backup } from '../../backup/backup';
 import type { BackupRequest } from '../../backup/backupRequest';
 import { reportError, toStoredSummary, type RunReport } from '../../run/assessment';

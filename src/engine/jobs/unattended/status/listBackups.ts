@@ -2,13 +2,12 @@ import { formatSetFolderName } from '../../../backupSet/layout/layout';
 import { formatScope } from '../../../catalog/backupScope';
 import type { Catalog } from '../../../catalog/catalog';
 import type { Reset } from '../../../catalog/judgement/streamHistory';
+import { conditionOf, conditionOfSet } from '../../../catalog/queries/conditionOf';
 import { readLocation, type UnreadableSet } from '../../../catalog/readLocation';
 import type { CatalogSet, RestorePoint } from '../../../catalog/restorePoint';
 import type { SafetyReason } from '../../../results/recoveryResults';
+import type { BackupCondition } from '../../../results/runResults';
 import { isStreamSelected } from '../../../util/streamSelection';
-
-/** `good` means that the files match the manifest and that no verification or drill has failed. */
-export type BackupCondition = 'good' | 'incomplete' | 'unverified' | 'damaged' | 'future' | 'archived';
 
 export interface ListedSet {
   /** Absolute path of the set. */
@@ -107,16 +106,13 @@ export async function listBackups(
 }
 
 export function toListedSet(catalog: Catalog, set: CatalogSet): ListedSet {
-  const { directory, started, points, bytes, scope, safety, failures, mayLackStreams } = set;
-  const conditions = new Set(points.map((point) => conditionOf(catalog, point)));
-  if (failures.size > 0 || mayLackStreams) conditions.add('incomplete');
+  const { directory, started, points, bytes, scope, safety } = set;
   const increments = points.filter(({ parent }) => parent !== undefined).length;
   const [missing] = points.flatMap((point) => catalog.findMissingAncestor(point) ?? []);
-  const worstFirst = ['damaged', 'future', 'archived', 'unverified', 'incomplete'] as const;
   return {
     directory,
     started: new Date(started).toISOString(),
-    condition: worstFirst.find((each) => conditions.has(each)) ?? 'good',
+    condition: conditionOfSet(catalog, set),
     isEncrypted: set.recipientsId !== undefined,
     ...(increments > 0 && { increments }),
     ...(missing && { missingAncestor: formatSetFolderName(new Date(missing.started)) }),
@@ -153,12 +149,4 @@ function isTakenAfter({ started, scope, safety, failures }: CatalogSet, { stream
   return (
     started > lastSeen && safety === undefined && scope.data && isStreamSelected(stream, scope) && !failures.has(stream)
   );
-}
-
-export function conditionOf(catalog: Catalog, point: RestorePoint): BackupCondition {
-  if (catalog.isDamaged(point)) return 'damaged';
-  if (catalog.isFuture(point.set)) return 'future';
-  if (catalog.listArchivedSets(point).length > 0) return 'archived';
-  if (!point.wasVerified) return 'unverified';
-  return point.isComplete && point.lostSequences === undefined ? 'good' : 'incomplete';
 }
