@@ -89,6 +89,22 @@ export class VscodeWindow {
     await eventually(async () => assert.ok((await this.page.evaluate<string>(readState)).includes(text), text));
   }
 
+  /**
+   * Makes the secret storage outlast a reload. Served VS Code encrypts it in the browser's local storage, with a key that
+   * the test's server does not provide.
+   */
+  async persistSecrets(): Promise<void> {
+    await this.page.route('**/mint-key', (route) => route.fulfill({ body: Buffer.alloc(32, 1) }));
+  }
+
+  /** Runs `store`, and waits until the persistent secret storage has been written. */
+  async waitForStoredSecret(store: () => Promise<void>): Promise<void> {
+    const read = () => this.page.evaluate<string | null>(`localStorage.getItem('secrets.provider')`);
+    const before = await read();
+    await store();
+    await eventually(async () => assert.notEqual(await read(), before));
+  }
+
   /** Reloads the page without a shutdown, as after a lost connection. The previous extension host keeps running. */
   async reloadWithoutShutdown(): Promise<void> {
     await this.page.evaluate('void (WebSocket.prototype.send = () => undefined)');
