@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
+import { generateKey } from '../../src/engine/jobs/safety/keys';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
-import { backupRequest, plainSettings, runBackup } from '../support/engine/engineRun';
+import { backupRequest, plainSettings, runBackup, runtime } from '../support/engine/engineRun';
 import { eventually } from '../support/eventually';
 import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
@@ -24,7 +25,7 @@ describe('the restore review screen', () => {
   const backUp = () => runBackup(backupRequest(plainSettings(url, 'shop'), temp('workspace', 'jetstream-backups')));
 
   /** Opens VS Code, and the review of the latest backup with two clicks. */
-  async function openReview(options: Pick<VscodeOptions, 'theme'> = {}) {
+  async function openReview(options: Pick<VscodeOptions, 'theme' | 'settings'> = {}) {
     const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }, options), (each) => each.close());
     await vscode.openContainer('JetStream');
     await vscode.runContextMenuEntry('Backups', /:[\d,]+ streams?/, 'Restore Streams…');
@@ -165,6 +166,39 @@ describe('the restore review screen', () => {
     await review.press('Preview Changes');
     await locatePageButton(vscode, 'Apply (2)').waitFor();
     await vscode.screenshot('review-differences-plan');
+  });
+
+  it('does not show a consumer that an update keeps as deleted', async () => {
+    await createSampleStreams(url);
+    await backUp();
+    await withClient(url, async (_, jsm) => {
+      await jsm.streams.update('EVENTS', { description: 'Changed' });
+      await jsm.consumers.add('EVENTS', { durable_name: 'AUDIT', ack_policy: AckPolicy.Explicit });
+    });
+    const vscode = await openReview();
+    await vscode.review.press('1 field and 1 consumer differ (diff of EVENTS)');
+    await vscode.waitForNotification('Consumers only on the server, which an update keeps: AUDIT.');
+    // Several differences would open in a multi-diff editor, which has another title.
+    await vscode.page.getByRole('tab', { name: /^stream_EVENTS\.json \(live in shop\)/ }).waitFor();
+    await vscode.screenshot('review-kept-consumer');
+  });
+
+  it('prompts for the key of the safety backup before the typed name, and keeps the choices', async () => {
+    await createSampleStreams(url);
+    await backUp();
+    const { identity, recipient } = await generateKey(runtime.threads);
+    const vscode = await openReview({ settings: { 'jetstream.encryptionRecipients': [recipient] } });
+    await vscode.review.replace('ORDERS', 'Replace', /after a safety backup/);
+    await vscode.quickInput.getByPlaceholder(/^The safety backup will be encrypted/).waitFor();
+    await vscode.screenshot('review-safety-key');
+    await vscode.page.keyboard.press('Escape');
+    await vscode.review.press('Delete and Replace');
+    await vscode.pickQuickPick('Paste the key');
+    await vscode.waitForInputPrompt(/^Private key/);
+    await vscode.typeInput(identity);
+    await vscode.waitForInputPrompt(/ORDERS will be deleted and replaced/);
+    await vscode.typeInput('ORDERS');
+    await vscode.waitForNotification(/Restored ORDERS into shop/);
   });
 
   it('compares again after the user has applied its diff', async () => {

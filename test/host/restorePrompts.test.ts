@@ -2,12 +2,14 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { AckPolicy } from 'nats';
+import { AckPolicy, RetentionPolicy, StorageType } from 'nats';
 import { commands, window, workspace } from 'vscode';
 import { openBackup, type RestoreResult } from '../../src/engine';
+import { createBackup } from '../support/disk/backupSetFixtures';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
+import { startRelay } from '../support/servers/network/relay';
 import { natsServerVersions } from '../support/servers/tools';
 import { damageMessage } from '../support/streams/damageMessage';
 import { deleteStream, readStream, withClient } from '../support/streams/sampleStreams';
@@ -152,6 +154,40 @@ describe('the prompts of a restore', () => {
     await command;
     const info = await streamInfo(origin, 'CACHE');
     assert.deepEqual([info.created, info.state.messages], [created, 4]);
+  });
+
+  it('open no configuration plan after the user has canceled the restore', async () => {
+    const hold = (bytes: Buffer) =>
+      bytes.includes('STREAM.RESTORE.CACHE') ? Promise.resolve(commands.executeCommand('jetstream.cancel')) : undefined;
+    const relay = cleanUp(await startRelay({ target: new URL(origin).host, hold }), (each) => each.cut());
+    writeContext('relayed', { url: relay.url });
+    await commands.executeCommand('jetstream.refresh', {});
+    await deleteStream(origin, 'CACHE');
+    await withClient(origin, (_, jsm) => jsm.streams.update('KV_CONF', { description: 'Changed' }));
+    const command = prompts.run('restoreStream', streamRow(newer, 'CACHE'), streamRow(newer, 'KV_CONF'));
+    await prompts.pick('relayed');
+    const review = await prompts.review('Restore CACHE into relayed');
+    review.choose('KV_CONF', 'Update configuration only');
+    await review.press('Restore');
+    await prompts.notification(/The restore was canceled/);
+    // An open plan would keep the command running.
+    await command;
+    assert.doesNotMatch(tabLabels(), /Plan for/);
+  });
+
+  it('report the streams that a set lacks in the results of the API', async () => {
+    const config = { name: 'JOBS', storage: StorageType.Memory, retention: RetentionPolicy.Workqueue };
+    await withClient(origin, async (nc, jsm) => {
+      await jsm.streams.add(config);
+      await nc.jetstream().publish('JOBS');
+    });
+    const source = await createBackup(origin, 'origin', backups);
+    const readGaps = async (command: string, options: object) =>
+      (await commands.executeCommand<RestoreResult>(`jetstream.${command}`, { source, ...options })).gaps;
+    const gap = /^Stream JOBS is left out/;
+    assert.equal(await readGaps('restoreStream', { context: 'spare', streams: 'CACHE' }), undefined);
+    assert.match(String(await readGaps('restoreStream', { context: 'spare', existing: 'skip' })), gap);
+    assert.match(String(await readGaps('exportTgz', { target: join(backups, 'origin', 'exported') })), gap);
   });
 
   it('restore an existing stream under a new name', async () => {

@@ -14,6 +14,9 @@ import { alignLabels, renderStreamInformation, type LabeledLine } from '../ui/te
 import { t } from '../ui/l10n';
 import { escapeLine, styled, styleInformation, type PageLine } from './page/pageLine';
 
+/** Maximum width of the table's first column. A longer name gets a line of its own. */
+const maxNameWidth = 32;
+
 /**
  * Renders a restore result in the format of `nats stream info`: each stream with its configuration, state, consumers
  * and comparison with the backup.
@@ -26,7 +29,11 @@ export async function renderResultPage(page: ResultPage): Promise<PageLine[]> {
     page.from,
   );
   const crashRisks = describeUnprotectedStreams(page.streams.map(({ result }) => result));
-  const warnings = crashRisks.flatMap((text) => ['', styled('warning', text)]);
+  const { gaps = [] } = page;
+  const warnings = [
+    ...(gaps.length === 0 ? [] : ['', styled('error', t('The restore is incomplete.'))]),
+    ...[...gaps, ...crashRisks].flatMap((text) => ['', styled('warning', withLocalTimes(text))]),
+  ];
   const overview = await renderOverview(page);
   const streamLines = await mapYielding(page.streams, (stream) => renderStream(stream, page.context));
   return [...[styled('heading', restored), ...warnings, ...overview].map(escapeLine), ...streamLines.flat()];
@@ -36,7 +43,7 @@ export async function renderResultPage(page: ResultPage): Promise<PageLine[]> {
  * Summarizes how many streams match the backup, and lists those that do not before the table, in which they would be
  * hard to find among hundreds of streams.
  */
-async function renderOverview({ streams, lacking }: ResultPage): Promise<PageLine[]> {
+async function renderOverview({ streams, lacking, gaps = [] }: ResultPage): Promise<PageLine[]> {
   const restored = streams.map(({ result }) => result);
   const totalCount = restored.length + lacking.length;
   if (totalCount < 2) return [];
@@ -62,7 +69,7 @@ async function renderOverview({ streams, lacking }: ResultPage): Promise<PageLin
       : t('Matches the backup: {0}.', matchingCountText);
   return [
     '',
-    unmatchedStreams.length + lacking.length === 0
+    unmatchedStreams.length + lacking.length + gaps.length === 0
       ? styled('success', success)
       : styled('error', t('Restored and verified against the backup: only {0}.', matchingCountText)),
     ...(unmatchedStreams.length === 0
@@ -90,13 +97,17 @@ async function renderTable(results: readonly StreamRestoreResult[]): Promise<Pag
     ];
   });
   const header = [t('Stream'), t('Messages'), t('Consumers'), ...(hasSetAside ? [t('Set aside')] : []), t('Result')];
+  const lines = rows.flatMap(([name = '', ...cells]) =>
+    name.length > maxNameWidth ? [name, ['', ...cells]] : [[name, ...cells]],
+  );
+  const aligned = lines.filter((line) => typeof line !== 'string');
   const widths = header.map((title, column) =>
-    rows.reduce((max, row) => Math.max(max, row[column]!.length), title.length),
+    aligned.reduce((max, row) => Math.max(max, row[column]!.length), title.length),
   );
   const align = (cell: string, column: number) =>
     column === 0 || column === header.length - 1 ? cell.padEnd(widths[column]!) : cell.padStart(widths[column]!);
   const format = (cells: string[]) => cells.map(align).join('  ').trimEnd();
-  return [styled('heading', format(header)), ...rows.map(format)];
+  return [styled('heading', format(header)), ...lines.map((line) => (typeof line === 'string' ? line : format(line)))];
 }
 
 function describeOutcome(result: StreamRestoreResult): string {

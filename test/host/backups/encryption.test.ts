@@ -138,6 +138,17 @@ describe('encryption in VS Code', () => {
       await prompts.notification(/is intact: 1 stream, 500 messages/);
     });
 
+    for (const [command, answer] of [['rollBackStream'], ['purgeStream', 'Back up first, then delete']] as const) {
+      it(`prompts for the key of the safety backup before the confirmation of ${command}`, async () => {
+        await setUserSetting('encryptionRecipients', [(await generateKey(runtime.threads)).recipient]);
+        const running = prompts.run(command, { context, stream: 'ORDERS' });
+        if (answer !== undefined) await prompts.pick(answer);
+        await prompts.readQuickPickItems(/^The safety backup will be encrypted/);
+        prompts.escape();
+        await running;
+      });
+    }
+
     it('offers to add the key if messages cannot be shown', async () => {
       const { source } = await backUpToNewKey();
       await prompts.run('showMessages', { source, stream: 'ORDERS' });

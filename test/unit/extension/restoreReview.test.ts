@@ -41,6 +41,15 @@ describe('the restore review', () => {
     );
   });
 
+  it('does not call a backup verified if one of its streams is damaged', async () => {
+    const damaged = { action: 'refused', error: { code: 'archiveDamaged', message: 'It is damaged.' } } as const;
+    const { status } = await openReview(['A', 'B'], { adjust: (name) => (name === 'A' ? damaged : {}) }).settled();
+    assert.equal(
+      status.text,
+      'A cannot be restored. B will be restored: 1 message, 10 B. These messages are verified.',
+    );
+  });
+
   it('lists the plain replace before that of empty streams, because typing selects the first match', async () => {
     const { rows } = await openReview(['A', 'B'], { existing: ['A'], live: { A: withMessages(0) } }).settled();
     const firstMatches = rows.map(({ action }) => action.options.find(({ label }) => label.startsWith('Replace')));

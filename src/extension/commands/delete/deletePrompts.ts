@@ -9,9 +9,7 @@ import {
   type RemoveResult,
 } from '../../../engine';
 import type { Services } from '../../createServices';
-import type { Connections } from '../../services/contexts/connections';
 import type { WritePermit } from '../../services/contexts/contextGuard';
-import type { BackupDestinations } from '../../services/runs/undoFolders';
 import { formatFirstNames, formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import {
@@ -25,6 +23,7 @@ import { pickOne, runPromptSteps, type TextStep } from '../../ui/questions/ask';
 import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import { toStepButtons } from '../../ui/stepButtons';
 import type { WritePrompts } from '../contexts/writePrompts';
+import { ensureSafetyKey } from '../storage/encryptionPrompts';
 import { listPlanWarnings, titleOfRemoval, describePendingRemoval, summarizeRemoval } from './removalTexts';
 
 /** A deletion that the user requested. */
@@ -37,7 +36,7 @@ export interface RequestedDeletion {
 /** Asks the user to confirm a deletion on a server and reports its result. */
 export class DeletePrompts {
   constructor(
-    private readonly services: RemovalServices & { connections: Connections; undoFolders: BackupDestinations },
+    private readonly services: RemovalServices & Pick<Services, 'connections' | 'undoFolders' | 'keys'>,
     private readonly writes: WritePrompts,
     private readonly notifier: Notifier,
   ) {}
@@ -60,7 +59,8 @@ export class DeletePrompts {
       { label: t('Delete without a backup'), detail: t('This cannot be undone.'), value: false },
     ]);
     if (backUpFirst === undefined) return false;
-    const { connections, undoFolders } = this.services;
+    const { connections, undoFolders, keys } = this.services;
+    if (backUpFirst && !(await ensureSafetyKey(keys))) return false;
     const request = { streams, removal, backUpFirst, safetyFolder: await undoFolders.findSafetyFolder(context) };
     // Use the connection of the views, so that the plan is for the server that the user sees.
     const plan = await connections.use(context, (api) => planRemoval(api, request));

@@ -2,8 +2,10 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import {
   BackupError,
+  describeUnsavedStreams,
   openBackup,
   selectDefaultRestorePoints,
+  type BackupSource,
   type RestoreStep,
   type RunStep,
   type SourceStream,
@@ -71,10 +73,11 @@ export async function chooseRestoreSources(
   };
   const source = first?.source ?? (await pickBackup());
   if (source === undefined) return undefined;
-  if (others.length > 0) return rejectDuplicates(await Promise.all(sources.map(readSelectedSource)));
+  if (others.length > 0) return await readSeveralSources(sources);
   const backup = openBackup(source);
   const name = await readSourceDisplayName(backup);
-  const { streams, problem } = await backup.inspect().finally(() => backup.release());
+  const contents = await backup.inspect().finally(() => backup.release());
+  const { streams, problem } = contents;
   if (streams.length === 0) {
     const text = t('There are no messages in {0}. Restore its configuration, or choose another backup.', name);
     throw problem ?? new BackupError('notABackup', text);
@@ -82,11 +85,16 @@ export async function chooseRestoreSources(
   const selected = first === undefined ? targetContext?.streams : first.streams?.map((stream) => stream.name);
   if (first === undefined) assertContainsStreams(selected ?? [], streams, name);
   const chosen = selected ?? (await chooseStreams(name, streams, purpose));
-  return (
-    chosen && [
-      { source, backup, name, streams: chosen.filter((each) => isStreamSelected(each, { exclude: advice?.exclude })) },
-    ]
-  );
+  if (chosen === undefined) return undefined;
+  const exclusion = { exclude: advice?.exclude };
+  const isWholeBackup = selected === undefined && chosen.length >= streams.length;
+  const gaps = isWholeBackup ? describeUnsavedStreams(contents, exclusion) : [];
+  return [{ source, backup, name, streams: chosen.filter((each) => isStreamSelected(each, exclusion)), gaps }];
+}
+
+/** Returns the distinct gaps of several sources. */
+export function listGaps(sources: readonly RestoreSource[]): string[] {
+  return [...new Set(sources.flatMap(({ gaps = [] }) => gaps))];
 }
 
 /** Returns the backups and streams of the steps that continue an interrupted restore. */
@@ -138,15 +146,29 @@ function assertContainsStreams(requested: readonly string[], streams: readonly S
  * Returns the selected streams of one backup, or all of its streams. Does not prompt, because several backups are
  * selected.
  */
-async function readSelectedSource({ source, streams }: Selection['sources'][number]): Promise<RestoreSource> {
+async function readSelectedSource({
+  source,
+  streams,
+}: Selection['sources'][number]): Promise<RestoreSource & { contents: BackupSource }> {
   const backup = openBackup(source);
-  const backupContents = await backup.inspect().finally(() => backup.release());
-  const names = new Set((streams ?? backupContents.streams).map(({ name }) => name));
-  return { source, backup, name: await readSourceDisplayName(backup), streams: [...names] };
+  const contents = await backup.inspect().finally(() => backup.release());
+  const names = new Set((streams ?? contents.streams).map(({ name }) => name));
+  return { source, backup, name: await readSourceDisplayName(backup), streams: [...names], contents };
+}
+
+/** Reads a selection of several backups. A stream that one of them lacks is no gap if another one has it. */
+async function readSeveralSources(selected: Selection['sources']): Promise<RestoreSource[]> {
+  const sources = await Promise.all(selected.map(readSelectedSource));
+  assertNoDuplicates(sources);
+  const exclude = sources.flatMap(({ streams }) => streams);
+  return sources.map(({ contents, ...source }, index) => ({
+    ...source,
+    gaps: selected[index]?.streams === undefined ? describeUnsavedStreams(contents, { exclude }) : [],
+  }));
 }
 
 /** Throws if a stream is selected in more than one backup, because the choice is ambiguous. */
-function rejectDuplicates(chosen: RestoreSource[]): RestoreSource[] {
+function assertNoDuplicates(chosen: readonly RestoreSource[]): void {
   const backupByStream = new Map<string, string>();
   for (const { name, streams } of chosen) {
     for (const stream of streams) {
@@ -158,7 +180,6 @@ function rejectDuplicates(chosen: RestoreSource[]): RestoreSource[] {
       backupByStream.set(stream, name);
     }
   }
-  return chosen;
 }
 
 /** Returns the streams of the source. If there are several, the user can deselect some. */

@@ -30,7 +30,7 @@ import { resolveBackupPath, resolveWorkspacePath } from '../options/pathOptions'
 import { checkOptionNames, readOptionalString, readRequiredString } from '../options/readOptions';
 import { readConfigOption } from '../options/restoreOptions';
 import type { Selection } from '../options/selection';
-import { chooseRestoreSources } from './chooseSources';
+import { chooseRestoreSources, listGaps } from './chooseSources';
 import type { RestoreSource } from './restoreSource';
 
 /** Creates the command that exports streams from a backup as archives for a stopped server's data directory. */
@@ -197,7 +197,8 @@ async function extractSequentially(
       extracted.push(...(await extract(source, token)).streams);
     });
   } finally {
-    if (extracted.length > 0) reportExtractedStreams(commandName, extracted, successMessages, notifier);
+    if (extracted.length > 0)
+      reportExtractedStreams(commandName, extracted, listGaps(sources), successMessages, notifier);
   }
 }
 
@@ -205,6 +206,7 @@ async function extractSequentially(
 function reportExtractedStreams(
   commandName: ApiCommandName,
   streams: readonly ExtractedStream[],
+  gaps: readonly string[],
   successMessages: SuccessMessages,
   notifier: Notifier,
 ): void {
@@ -212,7 +214,7 @@ function reportExtractedStreams(
   const [first] = names;
   const success =
     names.length > 1 ? successMessages.several(countOf(names.length, 'stream')) : first && successMessages.one(first);
-  const summary = summarizeJudgement(assessExtraction(streams), success);
+  const summary = summarizeJudgement(assessExtraction(streams, gaps), success);
   const [cause, ...others] = streams.flatMap(({ outcome, error }) => (outcome === 'failed' && error) || []);
   // The notification of an error has room for one cause, whereas that of a result counts the others.
   if (success || others.length > 0) notifier.report(summary, ...createStepActions(streams));

@@ -29,7 +29,8 @@ export function createRestoreStreamCommand(
       const permit = readPermit(guard, options);
       const token = readToken(options);
       const plan = await transfers.planRestore(request, token);
-      return await transfers.restore(permit, request, plan, token);
+      const result = await transfers.restore(permit, request, plan, token);
+      return { ...result, ...(plan.gaps && { gaps: plan.gaps }) };
     },
     prompt: async (selection) => {
       transfers.prestartWorker('restore');

@@ -1,5 +1,6 @@
 import { workspace } from 'vscode';
 import {
+  assessRestore,
   isOnlyMerged,
   mayRemoveMessages,
   collectSteps,
@@ -32,7 +33,7 @@ import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { Confirmation, WritePrompts } from '../contexts/writePrompts';
 import { getSingleContext, type Selection } from '../options/selection';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
-import { chooseRestoreSources, readStepSources } from './chooseSources';
+import { chooseRestoreSources, listGaps, readStepSources } from './chooseSources';
 import { confirmAssumedLost } from './confirmAssumedLost';
 import type { RestoreSource } from './restoreSource';
 import type { ReviewOptions, ReviewScreen } from './review/reviewScreen';
@@ -80,8 +81,7 @@ export class RestorePrompts {
       return void (await this.restoreInto(selected, await readStepSources(steps), { steps, warnings }));
     }
     const sources = await chooseRestoreSources(selection, this.services.backupSets);
-    const [first] = sources ?? [];
-    if (sources === undefined || first === undefined) return;
+    if (sources === undefined) return;
     const title = t('Restore from {0}', joinWithAnd(sources.map(({ name }) => name)));
     // Do not suggest the manifest's context in an untrusted workspace, because a third party may have written the
     // manifest.
@@ -109,7 +109,7 @@ export class RestorePrompts {
       replacesAll: comparison?.looksLikeOtherServer === false,
       warnings: comparison?.contradictions ?? [],
       action: selection.restoreAction,
-      gaps: first.gaps ?? [],
+      gaps: listGaps(sources),
       config,
       preset: { fromMirror },
       retry: () => this.restore(selection),
@@ -140,6 +140,7 @@ export class RestorePrompts {
       run: async ({ plan, updates, sourceNames }, permit) => {
         if (options.steps !== undefined) await this.forgetSkipped(context, options.steps, plan);
         const result = plan && permit ? await this.run(permit, plan, sourceNames, options) : undefined;
+        if (result !== undefined && assessRestore(context, result).status === 'cancelled') return result;
         for (const [source, rows] of groupBy(updates, ({ from }) => from.source)) {
           const streams = rows.map(({ stream }) => stream);
           await this.configurations.review({ context, source, streams });
@@ -259,8 +260,9 @@ export class RestorePrompts {
   ): Promise<void> {
     const { findings = [], steps = [] } = (await findRemainder?.(result)) ?? {};
     const restored = result.streams.filter((stream) => stream.outcome === 'restored');
-    const page = restored.length === 0 ? undefined : this.services.pages.open(context, from, result);
-    const summary = summarizeRestore(context, { ...result, gaps }, (path) => workspace.asRelativePath(path), findings);
+    const withGaps = { ...result, gaps: [...gaps] };
+    const page = restored.length === 0 ? undefined : this.services.pages.open(context, from, withGaps);
+    const summary = summarizeRestore(context, withGaps, (path) => workspace.asRelativePath(path), findings);
     const failed = result.streams.filter(({ error }) => error !== undefined);
     const canRetry = retry !== undefined && failed.some(({ replaced }) => replaced?.now === 'putBack');
     const deletions = collectSteps(result.streams.flatMap(({ advice = [] }) => advice)).filter(

@@ -24,7 +24,7 @@ const groupableKinds: readonly Finding['kind'][] = ['canceled', 'replacedEmpty',
  */
 export function summarizeRestore(
   context: string,
-  { gaps = [], ...result }: RestoreResult & { gaps?: readonly string[] },
+  { gaps = [], ...result }: RestoreResult,
   formatPath: (path: string) => string,
   remainder: readonly Finding[] = [],
 ): Summary {

@@ -29,8 +29,9 @@ import type { WritePrompts } from '../contexts/writePrompts';
 import { chooseMessage } from '../delete/chooseMessage';
 import { getSingleContext, type Selection } from '../options/selection';
 import { summarizeRestore } from '../restore/summarizeRestore';
+import { ensureSafetyKey } from '../storage/encryptionPrompts';
 
-type RollbackServices = Pick<Services, 'transfers' | 'access' | 'messages' | 'notifier'>;
+type RollbackServices = Pick<Services, 'transfers' | 'access' | 'messages' | 'notifier' | 'keys'>;
 
 /** A live stream, and the document that shows its messages if the command was started from one. */
 interface ChosenStream {
@@ -53,7 +54,7 @@ export class RollbackPrompts {
     const { context, stream, shown } = chosen;
     this.writes.assertWritable(context);
     const { info } = await this.services.access.readRestoredStream(context, stream);
-    if (!this.checkStream(context, info)) return;
+    if (!this.checkStream(context, info) || !(await ensureSafetyKey(this.services.keys))) return;
     const prompt = t('Drop all messages after which time or sequence? A time means the very start of that second.');
     const until =
       shown === undefined ? await promptForPoint(titleOf(stream), prompt) : await choosePointFromMessages(shown);

@@ -113,7 +113,24 @@ async function promptForCheckedText(
 
 /** Prompts for the private key of an encrypted set, unless it is available. Returns false if the user cancels. */
 export async function ensurePrivateKey(keys: EncryptionKeys, { recipients }: SetEncryption): Promise<boolean> {
-  return (await keys.hasKeyFor(recipients)) || (await promptForPrivateKey(keys, recipients));
+  const question = t('The backup is encrypted. Where is its private key?');
+  return (await keys.hasKeyFor(recipients)) || (await promptForPrivateKey(keys, recipients, question));
+}
+
+/**
+ * Prompts for the private key that a safety backup requires, unless it is available or encryption is off. Returns false if
+ * the user cancels.
+ *
+ * @throws BackupError `invalidOption` if the setting of the recipients is invalid.
+ */
+export async function ensureSafetyKey(keys: EncryptionKeys): Promise<boolean> {
+  const recipients = await keys.recipients();
+  if (recipients.length === 0 || (await keys.hasKeyFor(recipients))) return true;
+  return await promptForPrivateKey(
+    keys,
+    recipients,
+    t('The safety backup will be encrypted. Where is its private key?'),
+  );
 }
 
 /**
@@ -121,7 +138,11 @@ export async function ensurePrivateKey(keys: EncryptionKeys, { recipients }: Set
  *
  * @param required Public keys, one of which the private key must belong to.
  */
-export async function promptForPrivateKey(keys: EncryptionKeys, required?: readonly string[]): Promise<boolean> {
+export async function promptForPrivateKey(
+  keys: EncryptionKeys,
+  required?: readonly string[],
+  question = t('Where is the private key?'),
+): Promise<boolean> {
   const hasRecipients = (await keys.recipients().catch(() => undefined))?.length !== 0;
   let isFile = true;
   let entered = '';
@@ -138,7 +159,7 @@ export async function promptForPrivateKey(keys: EncryptionKeys, required?: reado
   };
   const sourceStep = (): Step => ({
     kind: 'pick',
-    prompt: required ? t('The backup is encrypted. Where is its private key?') : t('Where is the private key?'),
+    prompt: question,
     choices: [
       { label: t('In a key file'), value: true },
       { label: t('Paste the key'), value: false },

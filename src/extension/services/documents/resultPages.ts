@@ -14,6 +14,8 @@ export interface ResultPage {
   streams: RestoredStream[];
   /** Streams that were not restored because their restore failed or was canceled. */
   lacking: StreamRestoreResult[];
+  /** Sentences about requested data that the restore left out. */
+  gaps?: readonly string[];
   at: Date;
 }
 
@@ -52,12 +54,13 @@ export class ResultPages implements Disposable {
     const unrestored = result.streams.filter(
       ({ outcome, actual }) => (outcome === 'failed' || outcome === 'cancelled') && actual === undefined,
     );
-    const page = { uri, context, from, streams, lacking: unrestored, at };
+    const { gaps = [] } = result;
+    const page = { uri, context, from, streams, lacking: unrestored, gaps, at };
     this.store(page);
     const document = await workspace.openTextDocument(page.uri);
     await languages.setTextDocumentLanguage(document, 'jetstream-result');
     // The next document replaces a preview, and no command opens the report again.
-    const hasProblems = unrestored.length > 0 || streams.some((each) => isUnmatched(each.result));
+    const hasProblems = unrestored.length + gaps.length > 0 || streams.some((each) => isUnmatched(each.result));
     await window.showTextDocument(document, { preview: !hasProblems, preserveFocus: true });
   }
 

@@ -20,7 +20,11 @@ describe('the restore result document', () => {
       ...overrides,
     } as StreamRestoreResult,
   });
-  const renderLines = async (streams: ResultPage['streams'], incomplete: StreamRestoreResult[] = []) =>
+  const renderLines = async (
+    streams: ResultPage['streams'],
+    incomplete: StreamRestoreResult[] = [],
+    gaps: readonly string[] = [],
+  ) =>
     (
       await renderResultPage({
         context: 'prod',
@@ -28,6 +32,7 @@ describe('the restore result document', () => {
         at: new Date(2026, 10, 23, 12),
         streams,
         lacking: incomplete,
+        gaps,
       } as ResultPage)
     ).map((line) => layOutLine(line).text);
 
@@ -91,6 +96,26 @@ describe('the restore result document', () => {
       'Stream  Messages  Consumers  Result',
       'A              1          1  matches the backup',
       'B              1          1  not compared',
+    ]);
+  });
+
+  it('does not report a match if the set lacks streams', async () => {
+    const lines = await renderLines([createRestoredStream('A'), createRestoredStream('B')], [], ['C is left out.']);
+    assert.deepEqual(lines.filter(Boolean).slice(1, 4), [
+      'The restore is incomplete.',
+      'C is left out.',
+      'Restored and verified against the backup: only 2 streams.',
+    ]);
+  });
+
+  it('gives a long name a line of its own, so that the table stays narrow', async () => {
+    const name = 'LONG'.repeat(30);
+    const lines = await renderLines([createRestoredStream('A'), createRestoredStream(name)]);
+    assert.deepEqual(lines.slice(4, 8), [
+      'Stream  Messages  Consumers  Result',
+      'A              1          1  matches the backup',
+      name,
+      '               1          1  matches the backup',
     ]);
   });
 

@@ -315,6 +315,6 @@ function describeUploads(streams: readonly PlannedStream[]): string[] {
     t('{0} will be restored: {1}, {2}.', names, countOf(messages, 'message'), formatBytes(bytes)),
     streams.some(({ upload }) => upload?.source.isManifestUnreadable)
       ? t('The backup could not be checked against its manifest.')
-      : t('The backup is verified.'),
+      : t('These messages are verified.'),
   ];
 }

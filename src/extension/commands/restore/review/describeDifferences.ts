@@ -33,6 +33,10 @@ export function describeDifferences(review: RestoreReview, row: ReviewRow): Comp
   };
 }
 
+export function describeExtraConsumers(names: readonly string[]): string {
+  return t('Consumers only on the server, which an update keeps: {0}.', formatFirstNames(names, maxNames));
+}
+
 function countDifferences({ fields, changedConsumers, missingConsumers, extraConsumers }: StreamDifferences): string {
   const consumers = changedConsumers.length + missingConsumers.length + extraConsumers.length;
   const fieldCount = countOf(fields.length, 'field');
@@ -52,7 +56,7 @@ function listDifferences(differences: StreamDifferences): string {
     about(differences.fields, (list) => t('Fields that differ: {0}.', list)),
     about(differences.changedConsumers, (list) => t('Consumers that differ: {0}.', list)),
     about(differences.missingConsumers, (list) => t('Consumers only in the backup: {0}.', list)),
-    about(differences.extraConsumers, (list) => t('Consumers only on the server, which an update keeps: {0}.', list)),
+    differences.extraConsumers.length === 0 ? [] : describeExtraConsumers(differences.extraConsumers),
     differences.problem ?? [],
   ]
     .flat()

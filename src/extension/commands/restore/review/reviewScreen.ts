@@ -3,6 +3,7 @@ import {
   discardRestorePlan,
   findUnchangedStreams,
   isBackupError,
+  isSavedFirst,
   listUploadsOfPlainRestores,
   summarizeDifferences,
   type Catalog,
@@ -31,8 +32,9 @@ import { endBackNavigation } from '../../../ui/questions/backNavigation';
 import { actionOfStep } from '../../../ui/stepButtons';
 import { openWebviewPanel } from '../../../ui/webviewPanel';
 import type { ContextPrompts } from '../../contexts/contextPrompts';
-import { ensurePrivateKey } from '../../storage/encryptionPrompts';
+import { ensurePrivateKey, ensureSafetyKey } from '../../storage/encryptionPrompts';
 import { buildReviewView } from './buildReviewView';
+import { describeExtraConsumers } from './describeDifferences';
 import { optionLabels } from './describeFields';
 import { copyDeleteCommands } from './copyDeleteCommands';
 import { parseReviewMessage } from './parseReviewMessage';
@@ -156,7 +158,7 @@ export class ReviewScreen {
       while (isOpen) {
         const approved = await new Promise<ApprovedRestore | undefined>((resolve) => (settle = resolve));
         if (approved === undefined || !(await review.confirmUnchanged()) || !isOpen) continue;
-        const confirmation = await request.confirm(approved);
+        const confirmation = (await this.ensureKeyFor(approved)) ? await request.confirm(approved) : undefined;
         // The prompt can stay open for a long time too.
         if (confirmation !== undefined && (await review.confirmUnchanged()) && isOpen) {
           panel.dispose();
@@ -169,6 +171,15 @@ export class ReviewScreen {
       panel.dispose();
       await review.close();
     }
+  }
+
+  /** Returns whether the user could decrypt the plan's safety backups. Never throws, so that the review keeps its choices. */
+  private async ensureKeyFor({ plan }: ApprovedRestore): Promise<boolean> {
+    if (plan?.streams.some(isSavedFirst) !== true) return true;
+    return await ensureSafetyKey(this.keys).catch((error: unknown) => {
+      this.notifier.error('restoreStream', error);
+      return false;
+    });
   }
 
   /** Handles a message from the page. Returns the plan if the message approves it. */
@@ -196,12 +207,19 @@ export class ReviewScreen {
   /** Opens a row's diff. Its comparison is newer and may be more complete, so the row shows that result too. */
   private async openDiff(review: RestoreReview, { stream, from: { source } }: ReviewRow): Promise<void> {
     const streams = [stream];
-    const comparison = await this.comparisons.compareWithLive({ context: review.context, source, streams });
+    const request = { context: review.context, source, streams };
+    const comparison = await this.comparisons.compareWithLive(request, undefined, false);
+    // The diff would show a consumer that is only on the server as deleted.
+    const pairs = comparison.pairs.filter(
+      ({ compared }) => compared.consumer === undefined || compared.state !== 'onlyLive',
+    );
+    await this.comparisons.openLiveDiffs(request, { ...comparison, pairs });
     const differences = summarizeDifferences(comparison, streams);
     review.comparisons.record(source, differences);
-    const problem = differences.get(stream)?.problem;
+    const { problem, extraConsumers = [] } = differences.get(stream) ?? {};
     if (problem !== undefined) this.notifier.warn(t('Some items could not be compared. {0}', problem));
-    else if (comparison.pairs.every(({ compared }) => compared.state === 'same'))
+    else if (extraConsumers.length > 0) this.notifier.info(describeExtraConsumers(extraConsumers));
+    else if (pairs.every(({ compared }) => compared.state === 'same'))
       this.notifier.info(t('{0} and its durable consumers are configured as in the backup.', stream));
   }
 
