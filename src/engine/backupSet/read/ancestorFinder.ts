@@ -1,7 +1,8 @@
 import { basename, dirname } from 'node:path';
 import { BackupError } from '../../errors';
-import { joinPath } from '../../storage/address';
-import { formatSetFolderName, isPartialFolderName, isSetFolderName } from '../layout/layout';
+import { joinPath, traitsOf } from '../../storage/address';
+import { groupBy } from '../../util/groupBy';
+import { formatSetFolderName, isPartialFolderName, isSetFolderName, parseSetFolderTime } from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
 import { isLink, realPathOf, toFileProblem } from '../../storage/storedFiles';
 import { dataFilesOf, type Manifest, type ManifestStream, type ParentReference } from '../manifest/manifest';
@@ -10,6 +11,8 @@ import type { ChainLink } from './source';
 
 /** Maximum number of ancestors. Backups write far fewer, so this only ends a cycle in edited manifests. */
 const maxAncestors = 1000;
+/** Maximum number of a chain's manifests that are requested together. */
+const maxConcurrentManifests = 8;
 
 /** A restore point that increments can continue. */
 interface ChainPoint {
@@ -17,6 +20,8 @@ interface ChainPoint {
   link: ChainLink;
   /** The value with which an increment refers to this restore point. */
   reference: ParentReference;
+  /** Chain depth of its set, which is the maximum number of its ancestors. */
+  depth: number;
 }
 
 /** Returns a key that is equal for a restore point and for every reference to it. */
@@ -27,13 +32,14 @@ export function parentKeyOf(stream: string, { started, sha256 }: ParentReference
 /** Returns the restore points of a set that increments can continue, by stream name. */
 export function listChainPoints(set: string, manifest: Manifest): Map<string, ChainPoint> {
   if (manifest.chain === undefined) return new Map();
+  const { depth } = manifest.chain;
   const files = new Map(manifest.files.map((file) => [file.path, file]));
   const points = manifest.streams.flatMap((entry): [string, ChainPoint][] => {
     const file = files.get(dataFilesOf(manifest, entry).archive);
     if (entry.folder === undefined || file === undefined) return [];
     const { path, size: archiveBytes, sha256 } = file;
     const link = { set, archivePath: joinPath(set, path), archiveBytes, sha256, after: entry.increment?.after ?? 0 };
-    return [[entry.name, { entry, link, reference: { started: manifest.started, sha256 } }]];
+    return [[entry.name, { entry, link, reference: { started: manifest.started, sha256 }, depth }]];
   });
   return new Map(points);
 }
@@ -85,20 +91,47 @@ export class AncestorFinder {
       }
       ancestors.unshift(point.link);
       parent = point.entry.increment?.parent;
+      if (parent !== undefined && traitsOf(this.contextFolder).isMetered) await this.readAhead(point, parent);
     }
     return ancestors;
   }
 
   /** @throws BackupError A failure of the store. */
   async findPoint(stream: string, reference: ParentReference): Promise<ChainPoint | undefined> {
-    const folders = await (this.folders ??= this.listSets());
-    const candidates = this.candidates.get(reference.started) ?? selectParentFolders(folders, reference);
-    this.candidates.set(reference.started, candidates);
-    for (const set of candidates) {
+    for (const set of await this.listCandidates(reference)) {
       const point = (await this.readPoints(set)).get(stream);
       if (point !== undefined && parentKeyOf(stream, point.reference) === parentKeyOf(stream, reference)) return point;
     }
     return undefined;
+  }
+
+  /**
+   * Reads the manifest of a parent together with those that probably precede it in the chain, because each names only the
+   * next one. The sets of other jobs lie between those of a chain at a regular distance. A failure is reported only if
+   * the chain needs that manifest.
+   */
+  private async readAhead({ link, depth }: ChainPoint, parent: ParentReference): Promise<void> {
+    const isUnread = (set: string) => isSetFolderName(basename(set)) && !this.points.has(set);
+    if (!(await this.listCandidates(parent)).some(isUnread)) return;
+    // Several jobs can start in the same second.
+    const timeOf = (set: string) => parseSetFolderTime(basename(set));
+    const setsByTime = groupBy(await (this.folders ??= this.listSets()), timeOf);
+    const times = [...setsByTime.keys()];
+    const position = times.indexOf(Math.floor(Date.parse(parent.started) / 1000) * 1000);
+    const distance = Math.max(1, times.indexOf(timeOf(link.set)) - position);
+    const sets = times
+      .filter((_, index) => index <= position && (position - index) % distance === 0)
+      .slice(-depth)
+      .reverse()
+      .flatMap((time) => setsByTime.get(time)!.filter(isUnread));
+    await Promise.allSettled(sets.slice(0, maxConcurrentManifests).map((set) => this.readPoints(set)));
+  }
+
+  private async listCandidates(reference: ParentReference): Promise<string[]> {
+    const folders = await (this.folders ??= this.listSets());
+    const candidates = this.candidates.get(reference.started) ?? selectParentFolders(folders, reference);
+    this.candidates.set(reference.started, candidates);
+    return candidates;
   }
 
   private async listSets(): Promise<string[]> {

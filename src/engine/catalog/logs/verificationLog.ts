@@ -46,7 +46,8 @@ export class VerificationLog {
   readonly gaps = new GapLog();
 
   private readonly unsaved = new Map<string, StoredVerification[]>();
-  private lastWrite: Promise<unknown> = Promise.resolve();
+  /** The last queued write of each set whose record is being written. */
+  private readonly lastWrites = new Map<string, Promise<unknown>>();
 
   /**
    * Returns the latest verification result for each file of a set that was verified after the backup, or only the
@@ -87,11 +88,14 @@ export class VerificationLog {
    */
   async record(set: string, results: readonly FileVerificationResult[], shouldReplaceAll = false): Promise<unknown> {
     if (results.length === 0) return undefined;
-    // Each write starts from the previous one, so concurrent calls must not overlap.
-    this.lastWrite = this.lastWrite
-      .then(() => this.write(set, results, shouldReplaceAll))
-      .catch((error: unknown) => error);
-    return await this.lastWrite;
+    return await this.enqueue(set, () => this.write(set, results, shouldReplaceAll));
+  }
+
+  /** Runs a write after the earlier ones of the same set, because it starts from their result. Returns its error, if any. */
+  private async enqueue(set: string, write: () => Promise<void>): Promise<unknown> {
+    const outcome = (this.lastWrites.get(set) ?? Promise.resolve()).then(write).catch((error: unknown) => error);
+    this.lastWrites.set(set, outcome);
+    return await outcome.finally(() => this.lastWrites.get(set) === outcome && this.lastWrites.delete(set));
   }
 
   private async write(
@@ -126,15 +130,16 @@ export class VerificationLog {
    * @param keptSets Sets that are known to exist.
    */
   async trim(contextFolder: string, keptSets: ReadonlySet<string> = new Set()): Promise<void> {
-    const saveAgain = async () => {
-      for (const [set, files] of [...this.unsaved].filter(([each]) => dirname(each) === contextFolder)) {
-        // Another process may have stored later results.
-        const oldestFirst = [...(await readStoredResults(set)), ...files].sort((a, b) => a.time - b.time);
-        await this.save(set, oldestFirst);
-      }
+    const saveAgain = async (set: string) => {
+      // Another process may have stored later results.
+      const results = [...(await readStoredResults(set)), ...(this.unsaved.get(set) ?? [])];
+      await this.save(
+        set,
+        results.sort((a, b) => a.time - b.time),
+      );
     };
-    this.lastWrite = this.lastWrite.then(saveAgain).catch(() => undefined);
-    await this.lastWrite;
+    for (const set of [...this.unsaved.keys()].filter((each) => dirname(each) === contextFolder))
+      if ((await this.enqueue(set, () => saveAgain(set))) !== undefined) break;
     try {
       const { files } = await listCatalogFolder(contextFolder, folderName);
       await inParallel(files, maxConcurrentStats, async ({ name }) => {

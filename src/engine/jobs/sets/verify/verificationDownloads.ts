@@ -1,9 +1,18 @@
-import { assertDownloadSpace, downloadArchive, withAddress } from '../../../backupSet/location/s3/downloadArchive';
+import {
+  assertDownloadSpace,
+  downloadArchive,
+  withAddress,
+  type DownloadedArchive,
+  type RemoteFile,
+} from '../../../backupSet/location/s3/downloadArchive';
 import type { SourceStream } from '../../../backupSet/read/source';
 import { toBackupError, type BackupError } from '../../../errors';
 import type { TransferProgress } from '../../../progress';
 import { storageOf } from '../../../storage/storageOf';
+import { Semaphore } from '../../../util/async/semaphore';
 import { makeDownloadSpace, toDownloadProgress, toRemoteArchive } from '../../source/fetchArchives';
+
+const maxConcurrentDownloads = 32;
 
 type OnProgress = (progress: TransferProgress) => void;
 
@@ -31,6 +40,7 @@ export async function fitToFreeSpace(streams: readonly SourceStream[], parallel:
 export class VerificationDownloads {
   /** The failure that ends all further downloads, each of which would wait for its own timeouts. */
   private outage: BackupError | undefined;
+  private readonly slots = new Semaphore(maxConcurrentDownloads);
 
   constructor(private readonly signal: AbortSignal) {}
 
@@ -46,17 +56,8 @@ export class VerificationDownloads {
   ): Promise<T> {
     const archive = toRemoteArchive(stream);
     if (archive === undefined) return await body(stream, onProgress);
-    if (this.outage !== undefined) throw this.outage;
-    const options = {
-      signal: this.signal,
-      onProgress: (bytes: number) => onProgress(toDownloadProgress(archive, bytes)),
-    };
-    options.onProgress(0);
-    const copy = await downloadArchive(archive, options).catch(async (thrown: unknown) => {
-      const error = toBackupError(thrown);
-      if (error.code === 'storageUnavailable' && !(await this.isReachable(archive.path))) this.outage = error;
-      throw error;
-    });
+    const report = (bytes: number) => onProgress(toDownloadProgress(archive, bytes));
+    const copy = await this.slots.run(() => this.download(archive, report));
     try {
       // The download has counted the bytes, so the progress of the run must not start again.
       return await body({ ...stream, archivePath: copy.path }, (progress) =>
@@ -67,6 +68,16 @@ export class VerificationDownloads {
     } finally {
       await copy.remove();
     }
+  }
+
+  private async download(archive: RemoteFile, onProgress: (bytes: number) => void): Promise<DownloadedArchive> {
+    if (this.outage !== undefined) throw this.outage;
+    onProgress(0);
+    return await downloadArchive(archive, { signal: this.signal, onProgress }).catch(async (thrown: unknown) => {
+      const error = toBackupError(thrown);
+      if (error.code === 'storageUnavailable' && !(await this.isReachable(archive.path))) this.outage = error;
+      throw error;
+    });
   }
 
   private async isReachable(path: string): Promise<boolean> {

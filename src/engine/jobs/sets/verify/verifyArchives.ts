@@ -12,8 +12,10 @@ import { BackupError, isCancelled, toBackupError, toPlainError } from '../../../
 import type { ArchiveSummary } from '../../../model';
 import type { TransferProgress } from '../../../progress';
 import type { VerifiedArchive, VerifyProblem } from '../../../results/runResults';
-import { joinPath } from '../../../storage/address';
+import { joinPath, traitsOf } from '../../../storage/address';
 import { WorkerPool } from '../../../transfer/threads/workerPool';
+import { inParallel } from '../../../util/async/inParallel';
+import { Semaphore } from '../../../util/async/semaphore';
 import { groupBy } from '../../../util/groupBy';
 import { countOf, formatBytes } from '../../../util/text/format';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
@@ -34,6 +36,10 @@ import {
 import { recordGap, warnIfDiskFull } from './recordVerification';
 import { scheduleVerification } from './scheduleVerification';
 import { fitToFreeSpace, VerificationDownloads } from './verificationDownloads';
+
+/** Maximum number of one stream's ancestors that are downloaded concurrently. */
+const maxConcurrentAncestors = 8;
+const maxConcurrentRecords = 16;
 
 export interface VerifyRequest {
   /** Absolute path of a set, a stream's folder, an account backup from the NATS CLI, or a standalone archive. */
@@ -92,19 +98,29 @@ class ArchivesVerifier {
     const archiveLocation = stream.archivePath ?? stream.folder;
     const base = { stream: stream.name, path: archiveLocation };
     const total = chainBytesOf(stream);
-    const verifyFile = (file: SourceStream, bytesDone: number) => {
-      const onProgress = (progress: TransferProgress) =>
-        reportProgress(this.ctx, this.meter.report({ ...progress, bytes: bytesDone + progress.bytes, total }));
-      return this.downloads.read(file, onProgress, (local, report) =>
-        this.pool.run({ ...buildVerifyTask(local), isIncrement: false, isSmall }, report, this.ctx.signal),
+    // Only the downloads of a chain overlap, so that a stream occupies one thread at most.
+    const thread = new Semaphore(1);
+    let chainBytes = 0;
+    const verifyFile = (file: SourceStream) => {
+      let fileBytes = 0;
+      const onProgress = (progress: TransferProgress) => {
+        chainBytes += progress.bytes - fileBytes;
+        fileBytes = progress.bytes;
+        reportProgress(this.ctx, this.meter.report({ ...progress, bytes: chainBytes, total }));
+      };
+      const read = this.downloads.read(file, onProgress, (local, report) =>
+        thread.run(() =>
+          this.pool.run({ ...buildVerifyTask(local), isIncrement: false, isSmall }, report, this.ctx.signal),
+        ),
       );
+      return read.finally(() => (chainBytes += file.archiveBytes - fileBytes));
     };
     let inherited: VerifyProblem[] = [];
     try {
       inherited = (await this.ancestors.verify(stream, verifyFile)).map(({ link, error }) =>
         toVerifyProblem(this.source.path, link.archivePath, error),
       );
-      const { summary: archive } = await verifyFile(stream, total - stream.archiveBytes);
+      const { summary: archive } = await verifyFile(stream);
       const summary = describeEntireStream(stream, archive);
       const { messages, bytes, firstSeq, lastSeq, consumers } = statisticsOfArchive(summary);
       const problems = [...inherited, ...this.compareWithMetadata(stream, summary)];
@@ -221,43 +237,49 @@ class AncestorVerifier {
   /**
    * Returns the problems of a stream's ancestors.
    *
-   * @param verify Verifies one archive. `bytesDone` is the size of the ancestors before it.
+   * @param verify Verifies one archive.
    * @throws BackupError `cancelled`, `changedMeanwhile`
    */
   async verify(
-    { name, config, ancestors = [] }: SourceStream,
-    verify: (archive: SourceStream, bytesDone: number) => Promise<unknown>,
+    { name, folder, config, ancestors = [] }: SourceStream,
+    verify: (archive: SourceStream) => Promise<unknown>,
   ): Promise<AncestorProblem[]> {
-    const problems: AncestorProblem[] = [];
-    let bytesDone = 0;
-    for (const link of ancestors) {
+    // The temporary folder has space for the largest archive of the chain.
+    const space = new Semaphore(Math.max(1, ...ancestors.map(({ archiveBytes }) => archiveBytes)));
+    const limit = traitsOf(folder).isMetered ? maxConcurrentAncestors : 1;
+    const problems = await inParallel(ancestors, limit, async (link): Promise<AncestorProblem[]> => {
       const { archivePath, archiveBytes, sha256 } = link;
       const archive = { name, folder: dirname(archivePath), archivePath, archiveBytes, sha256, missingConsumers: [] };
       try {
-        await verify({ ...archive, ...(config && { config }) }, bytesDone);
+        await space.run(() => verify({ ...archive, ...(config && { config }) }), archiveBytes);
         this.intact.push({ link, isDecrypted: true });
       } catch (thrown) {
         const error = toBackupError(thrown);
         if (isCancelled(error) || error.code === 'changedMeanwhile') throw error;
         if (error.code === 'keyRequired' && !this.hasKeys) this.intact.push({ link, isDecrypted: false });
-        else problems.push({ link, error: await recordLinkFailure(link, error, this.log) });
+        else return [{ link, error: await recordLinkFailure(link, error, this.log) }];
       }
-      bytesDone += archiveBytes;
-    }
-    return problems;
+      return [];
+    });
+    return problems.flat();
   }
 
   /** Records the archives that were intact, with one write for each set. Never throws. */
   async recordIntactArchives(): Promise<void> {
-    for (const [set, archives] of groupBy(this.intact, ({ link }) => link.set)) {
-      // A matching hash does not rule out the damage that a verification with the private key found.
-      const failures = await this.log.read(set, 'failures').catch(() => undefined);
-      const hasFailed = (file: string) => failures?.some((each) => each.file === file && !each.isOutdated) ?? true;
-      const confirmed = archives.filter(({ link, isDecrypted }) => isDecrypted || !hasFailed(pathInSetOf(link)));
-      await this.log.record(
-        set,
-        confirmed.map(({ link }) => ({ file: pathInSetOf(link) })),
-      );
-    }
+    await inParallel(
+      [...groupBy(this.intact, ({ link }) => link.set)],
+      maxConcurrentRecords,
+      async ([set, archives]) => {
+        // A matching hash does not rule out the damage that a verification with the private key found.
+        const areDecrypted = archives.every(({ isDecrypted }) => isDecrypted);
+        const failures = areDecrypted ? [] : await this.log.read(set, 'failures').catch(() => undefined);
+        const hasFailed = (file: string) => failures?.some((each) => each.file === file && !each.isOutdated) ?? true;
+        const confirmed = archives.filter(({ link, isDecrypted }) => isDecrypted || !hasFailed(pathInSetOf(link)));
+        await this.log.record(
+          set,
+          confirmed.map(({ link }) => ({ file: pathInSetOf(link) })),
+        );
+      },
+    );
   }
 }
