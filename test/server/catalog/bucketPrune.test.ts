@@ -15,6 +15,7 @@ import { VerificationLog } from '../../../src/engine/catalog/logs/verificationLo
 import { serializeRecord } from '../../../src/engine/jobs/journal/operationRecord';
 import { recordFileName } from '../../../src/engine/jobs/journal/recordedOperation';
 import { describePruneExtent } from '../../../src/engine/jobs/sets/prune/assessPrune';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { useTempDir } from '../../support/disk/tempDir';
 import { deletedSetDirectories, readRestorePoints, runPrune } from '../../support/engine/catalogRun';
 import { refuseDeletes, useFaultyProxy, type FaultHook, type ProxiedRequest } from '../../support/storage/faultyProxy';
@@ -190,6 +191,22 @@ describe('deleting and pruning in a bucket', () => {
       assert.equal((await readRestorePoints(location)).get('A')?.directory, oldest);
     });
   }
+
+  it('checks the next newer backup before each batch, even if it keeps too many to check all of them', async function () {
+    this.timeout(0);
+    const old = await inParallel(Array.from({ length: 9 }), 1, () => write());
+    const [successor] = await inParallel(
+      Array.from({ length: 320 }, (_, index) => index),
+      8,
+      (index) => writeSet(location, Date.now() - 20 * dayMs + index * 60_000, { A: { first: 1, last: 500 } }),
+    );
+    proxy().inject(async ({ method, key }) => {
+      if (method === 'DELETE' && key.endsWith(`${basename(old[8]!)}/manifest.json`))
+        await s3.delete(`${successor}/${archive}`);
+      return undefined;
+    });
+    assert.deepEqual(deletedSetDirectories(await runPrune(location, { keepLast: 320 })), old.slice(1));
+  });
 
   it('keeps the latest backup, at whichever request a prune with another rule intervenes', async function () {
     this.timeout(0);

@@ -49,6 +49,23 @@ export interface CopiedFile {
   sha256?: string;
 }
 
+/**
+ * Runs the step that makes a set appear or disappear, as soon as the order of a chain allows it. Throws without running the
+ * step if that will never be the case.
+ */
+export type InOrder = (step: () => Promise<void>) => Promise<void>;
+
+/** The position of a copy among the concurrent copies of a chain. Both functions throw if an older copy has failed. */
+export interface CopyOrder {
+  /** Waits until the older copies have all their files. Call it when this copy has its own, and before it checks them. */
+  awaitOlderFiles: () => Promise<void>;
+  /** Runs the step that lists the copy, after the older copies are listed. */
+  list: InOrder;
+}
+
+/** The order of a set that depends on no concurrent work. */
+export const immediately: InOrder = (step) => step();
+
 /** A copy of a set that is about to be written. */
 export interface SetCopy {
   source: string;
@@ -64,6 +81,7 @@ export interface SetCopy {
   onProgress: (bytes: number) => void;
   /** Copies and verifies files of a source on this computer, off the main thread. */
   copyInWorker: (files: CopiedFile[], folder: string) => Promise<void>;
+  order: CopyOrder;
   signal: AbortSignal;
 }
 
@@ -235,9 +253,10 @@ export interface Location {
    * Permanently deletes a set. An interrupted deletion leaves either the intact set or remains that no reader lists.
    *
    * @param started Start time of the backup.
+   * @param unlist Runs the step after which no reader lists the set. If it throws before that step, the set stays intact.
    * @throws BackupError `fileAccess` or `notABackup` if the set no longer exists.
    */
-  deleteSet(set: string, started: Date): Promise<void>;
+  deleteSet(set: string, started: Date, unlist?: InOrder): Promise<void>;
   /** Removes the remains of the interrupted runs and deletions in a context's folder. Never throws. */
   removeLeftovers(contextFolder: string, options: SurveyOptions): AsyncGenerator<Leftover, void>;
 }

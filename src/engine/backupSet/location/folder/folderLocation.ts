@@ -24,7 +24,7 @@ import type { ManifestFileEntry } from '../../manifest/manifest';
 import { deleteSetFolder } from '../../write/deleteSetFolder';
 import { alreadyExistsError, createPartialFolder, moveUnlessExists } from '../../write/moveIntoPlace';
 import { createSet } from '../../write/writeSet';
-import type { CheckFileOptions, Leftover, Location, SetCopy } from '../location';
+import { immediately, type CheckFileOptions, type Leftover, type Location, type SetCopy } from '../location';
 import { readFileStates, scanSets, surveySets } from './fileStates';
 import { acquireReadLock, assertNotReadLocked } from './readLocks';
 
@@ -76,7 +76,7 @@ export const folderLocation: Location = {
   findRemovalObstacle: (set) =>
     lstat(set).then((found) => (found.isSymbolicLink() ? 'It is a symbolic link to a backup.' : undefined), messageOf),
   isChangeableSet,
-  deleteSet: deleteSetFolder,
+  deleteSet: (set, started, unlist = immediately) => unlist(() => deleteSetFolder(set, started)),
   removeLeftovers: removePartialFolders,
 };
 
@@ -150,7 +150,7 @@ async function* removePartialFolders(contextFolder: string): AsyncGenerator<Left
  * @throws BackupError `archiveMismatch`, `diskFull`, `fileAccess`, `cancelled`, or an error of the source's storage.
  */
 async function copyIntoFolder(copy: SetCopy): Promise<void> {
-  const { sourceLocation, directory, started, bytes } = copy;
+  const { sourceLocation, directory, started, bytes, order } = copy;
   await assertFreeSpace(dirname(dirname(directory)), bytes);
   // Use the timestamp name even for a renamed set, so that the folder is recognized as a partial set.
   const { path: partial, remove } = await createPartialFolder(join(dirname(directory), formatSetFolderName(started)));
@@ -161,13 +161,16 @@ async function copyIntoFolder(copy: SetCopy): Promise<void> {
     const heartbeat = await claimFolder(partial);
     try {
       await sourceLocation.exportFiles({ ...copy, files }, partial);
+      await order.awaitOlderFiles();
     } finally {
       await heartbeat.stop();
     }
     await withFileErrors('finish the copy', partial, () => removeWithRetry(join(partial, ownerFile), { force: true }));
     await flush(partial, 'folder');
-    if (!(await moveUnlessExists(partial, directory))) throw alreadyExistsError(directory);
-    await flush(dirname(directory), 'folder').catch(() => undefined);
+    await order.list(async () => {
+      if (!(await moveUnlessExists(partial, directory))) throw alreadyExistsError(directory);
+      await flush(dirname(directory), 'folder').catch(() => undefined);
+    });
   } catch (error) {
     await remove();
     throw error;

@@ -19,18 +19,23 @@ import { readUploadMarker } from './uploadMarker';
 
 /** Total size of the files that are transferred concurrently. A larger file is transferred alone. */
 const maxBytesInFlight = 64 * 1024 * 1024;
+/** Limit for the files that all concurrent copies transfer together, so that each gets its share of a slow network. */
+const fileSlots = new Semaphore(2 * maxConcurrentUploads);
 
 /**
  * Claims a prefix and uploads a copy to it. After a failure, the uploaded objects remain until a retry overwrites them or
  * they count as abandoned, because another process may be copying the same set.
  */
 export async function uploadCopy(copy: SetCopy): Promise<boolean> {
-  const { source, sourceLocation, directory, signal } = copy;
+  const { source, sourceLocation, directory, order, signal } = copy;
   if (!(await claimPrefix(copy))) return false;
   const localFiles = await sourceLocation.openLocalFiles(copy);
   const upload = new SetUpload(directory);
   const uploadFile = async (localFile: string, file: CopiedFile, options: FileTransferOptions) => {
-    if (file.path === manifestName) return await upload.commit(localFile, { signal });
+    if (file.path === manifestName) {
+      await order.awaitOlderFiles();
+      return await upload.commit(localFile, { signal }, order.list);
+    }
     const { sha256 } = await upload.put(localFile, file.path, options);
     await assertCopyMatches(joinPath(source, file.path), file, { path: localFile, sha256 });
   };
@@ -82,14 +87,15 @@ async function transferFiles(
       fileBytes = bytes;
       onProgress(totalBytes);
     };
-    return semaphore.run(() => transfer(file, { signal, onProgress: report }), file.size);
+    return transfer(file, { signal, onProgress: report });
   };
   const isManifest = ({ path }: CopiedFile) => path === manifestName;
   await inParallel(
     files.filter((file) => !isManifest(file)),
     maxConcurrentUploads,
-    transferWithProgress,
+    (file) => semaphore.run(() => fileSlots.run(() => transferWithProgress(file)), file.size),
   );
+  // The manifest occupies no slot, because it waits for the files of older copies.
   for (const manifest of files.filter(isManifest)) await transferWithProgress(manifest);
 }
 

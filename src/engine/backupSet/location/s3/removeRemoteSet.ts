@@ -2,6 +2,7 @@ import { BackupError, toBackupError } from '../../../errors';
 import { joinPath } from '../../../storage/address';
 import { storageOf } from '../../../storage/storageOf';
 import { claimNamePrefix, manifestName, uploadMarkerName } from '../../layout/layout';
+import { immediately, type InOrder } from '../location';
 import { hasManifestObject, maxMarkerBytes, parseUploadMarker, writeUploadMarker } from './uploadMarker';
 
 /**
@@ -12,9 +13,10 @@ import { hasManifestObject, maxMarkerBytes, parseUploadMarker, writeUploadMarker
  * If the store rejects the announcement, as a bucket over its quota does, the set is deleted without it. The remains of an
  * interruption are then reported as a set that has lost its manifest.
  *
+ * @param unlist Runs the deletion of the manifest.
  * @throws BackupError `notABackup` if the set has no manifest; an error of the storage.
  */
-export async function removeRemoteSet(set: string): Promise<void> {
+export async function removeRemoteSet(set: string, unlist: InOrder = immediately): Promise<void> {
   const storage = storageOf(set);
   const names = (await storage.list(set, { recursive: true })).files.map(({ name }) => name);
   if (!names.includes(manifestName)) throw new BackupError('notABackup', `${set} has already been deleted.`);
@@ -25,7 +27,7 @@ export async function removeRemoteSet(set: string): Promise<void> {
   const objects = (original && (await parseUploadMarker(set, original)))?.objects ?? new Map();
   const isAnnounced = await writeUploadMarker(set, { state: 'incomplete', objects }).then(() => true, ignoreRejection);
   try {
-    await storage.remove(joinPath(set, manifestName));
+    await unlist(() => storage.remove(joinPath(set, manifestName)));
   } catch (error) {
     if (isAnnounced) await restoreMarker(set, original).catch(() => undefined);
     throw error;

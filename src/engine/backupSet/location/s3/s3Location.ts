@@ -101,7 +101,7 @@ export const s3Location: Location = {
     return isBusy ? 'Another process is uploading or deleting it.' : undefined;
   },
   isChangeableSet: hasManifestObject,
-  deleteSet: (set) => removeRemoteSet(resolvePath(set)),
+  deleteSet: (set, _, unlist) => removeRemoteSet(resolvePath(set), unlist),
   removeLeftovers: removeAbandonedUploads,
 };
 

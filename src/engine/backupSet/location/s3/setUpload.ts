@@ -5,6 +5,7 @@ import { storageOf } from '../../../storage/storageOf';
 import { inParallel } from '../../../util/async/inParallel';
 import { Semaphore } from '../../../util/async/semaphore';
 import { manifestName, uploadMarkerName } from '../../layout/layout';
+import { immediately, type InOrder } from '../location';
 import { markerRefreshIntervalMs, writeUploadMarker, type RecordedObject } from './uploadMarker';
 
 /** Maximum number of concurrent uploads. Latency dominates for small files. */
@@ -73,16 +74,17 @@ export class SetUpload {
   /**
    * Completes the set by storing its manifest, and confirms that every object exists as it was uploaded.
    *
+   * @param list Runs the upload of the manifest.
    * @throws BackupError `changedMeanwhile` if an object is missing or was replaced; an error of the storage.
    */
-  async commit(manifestFile: string, options?: RequestOptions): Promise<void> {
+  async commit(manifestFile: string, options?: RequestOptions, list: InOrder = immediately): Promise<void> {
     await this.close();
     const { directory, objects } = this;
     // Record the ETags first, so that a set has them even if the process is killed right after the manifest.
     await writeUploadMarker(directory, { state: 'incomplete', objects }, options);
     // A set that already lacks an object must never become visible.
     await this.assertObjectsExist(options);
-    await this.put(manifestFile, manifestName, options);
+    await list(async () => void (await this.put(manifestFile, manifestName, options)));
     await this.assertObjectsExist(options);
     // The set is complete without this write, which only protects its objects if the manifest is ever lost.
     await writeUploadMarker(directory, { state: 'complete', objects }, options).catch(() => undefined);

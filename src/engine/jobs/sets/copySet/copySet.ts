@@ -6,9 +6,10 @@ import { checkFiles } from '../../../backupSet/check/checkFiles';
 import { detectSetChanges } from '../../../backupSet/check/detectSetChanges';
 import { formatSetFolderName, gitFileNames, manifestName } from '../../../backupSet/layout/layout';
 import { contextFolderIn, contextFolderName } from '../../../backupSet/layout/names';
-import type { CopiedFile, SetCopy } from '../../../backupSet/location/location';
+import { immediately, type CopiedFile, type CopyOrder, type SetCopy } from '../../../backupSet/location/location';
 import { locationOf, withReadLock } from '../../../backupSet/location/locationOf';
 import { manifestVersionOf, type Manifest } from '../../../backupSet/manifest/manifest';
+import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import { AncestorFinder, listChainPoints } from '../../../backupSet/read/ancestorFinder';
 import { alreadyExistsError } from '../../../backupSet/write/moveIntoPlace';
@@ -22,7 +23,6 @@ import { gitIgnoreName } from '../../../disk/gitIgnore';
 import { BackupError, toBackupError } from '../../../errors';
 import type { CopyBackupResult } from '../../../results/runResults';
 import { assertNotAsOf, joinPath, traitsOf } from '../../../storage/address';
-import { storageOf } from '../../../storage/storageOf';
 import { pathExists, realPathOf, toFileProblem } from '../../../storage/storedFiles';
 import { withWorkers } from '../../../transfer/threads/workerPool';
 import { inParallel } from '../../../util/async/inParallel';
@@ -31,6 +31,10 @@ import { countOf, formatBytes } from '../../../util/text/format';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
 import { removeLeftovers } from '../removeLeftovers';
+import { copyInOrder } from './copyInOrder';
+
+/** Maximum number of sets that are checked or copied concurrently if each request has latency. */
+const maxConcurrentSets = 16;
 
 export interface CopySetRequest {
   /** Absolute path or address of a set. */
@@ -43,6 +47,20 @@ export interface CopySetRequest {
   acceptsExistingCopy?: boolean;
   /** Whether an existing copy is accepted without reading its archives, unless it shows damage. Default: false. */
   trustsExistingCopy?: boolean;
+}
+
+/** A set that the increments of the copied set need. */
+interface Ancestor {
+  source: string;
+  manifest: Manifest;
+  /** Total size of the files that the manifest lists. */
+  bytes: number;
+}
+
+/** The state that the copies of a chain share. */
+interface ChainCopy {
+  meter: RunMeter;
+  order: CopyOrder;
 }
 
 /**
@@ -60,18 +78,36 @@ export async function copySet(request: CopySetRequest, ctx: OperationContext): P
 async function copyWithAncestors(request: CopySetRequest, ctx: OperationContext): Promise<CopyBackupResult> {
   const { source, target } = request;
   const manifest = await readCopySource(request);
-  const findMissing = () => findMissingAncestors(source, manifest, contextFolderIn(target, manifest.context));
-  const ancestors: string[] = [];
-  for (const ancestor of await findMissing()) {
-    const ancestorRequest = { ...request, source: ancestor, acceptsExistingCopy: true };
-    ancestors.push((await copy(ancestorRequest, await readManifest(ancestor), ctx)).directory);
-  }
-  const result = await copy(request, manifest, ctx);
+  const targetFolder = contextFolderIn(target, manifest.context);
+  const needed = await readAncestors(source, manifest);
+  const missing = await findMissingAncestors(needed, targetFolder);
+  if (missing.length > 0 && request.removesLeftovers) await removeLeftovers(targetFolder, ctx);
+  const remainingRequest = missing.length > 0 ? { ...request, removesLeftovers: false } : request;
+  const ancestors = await copyAncestors(missing, remainingRequest, ctx);
+  const result = await copy(remainingRequest, manifest, ctx);
   await copyCatalogRecords(source, result.directory, manifest);
-  const [removed] = await findMissing();
+  const [removed] = await findMissingAncestors(needed, targetFolder);
   if (removed === undefined) return { ...result, ...(ancestors.length > 0 && { ancestors }) };
-  const text = `${result.directory} cannot be restored, because the copy of ${removed} was removed during the copy. Copy again.`;
+  const text = `${result.directory} cannot be restored, because the copy of ${removed.source} was removed during the copy. Copy again.`;
   throw new BackupError('changedMeanwhile', text);
+}
+
+/** Returns the directories of the copies, oldest first. */
+async function copyAncestors(
+  ancestors: readonly Ancestor[],
+  request: CopySetRequest,
+  ctx: OperationContext,
+): Promise<string[]> {
+  const meter = new RunMeter(
+    'copy',
+    ancestors.map(({ source, bytes }) => [basename(source), bytes]),
+  );
+  // Between folders, each concurrent copy would start a thread.
+  const hasLatency = [request.source, request.target].some((path) => traitsOf(path).isMetered);
+  const copies = await copyInOrder(ancestors, hasLatency ? maxConcurrentSets : 1, ({ source, manifest }, order) =>
+    copy({ ...request, source, acceptsExistingCopy: true }, manifest, ctx, { meter, order }),
+  );
+  return copies.map(({ directory }) => directory);
 }
 
 /**
@@ -90,6 +126,7 @@ async function copy(
   { source, target, removesLeftovers = false, acceptsExistingCopy = false, trustsExistingCopy = false }: CopySetRequest,
   manifest: Manifest,
   ctx: OperationContext,
+  chain?: ChainCopy,
 ): Promise<CopyBackupResult> {
   const startTime = performance.now();
   const files = await listFilesToCopy(source, manifest);
@@ -97,7 +134,8 @@ async function copy(
   const started = new Date(manifest.started);
   const name = isDriveRoot(source) ? formatSetFolderName(started) : basename(source);
   const directory = joinPath(target, contextFolderName(manifest.context), name);
-  const meter = new RunMeter('copy', [[name, bytes]]);
+  const meter = chain?.meter ?? new RunMeter('copy', [[name, bytes]]);
+  const order = chain?.order ?? { awaitOlderFiles: () => Promise.resolve(), list: immediately };
   const onProgress = (copied: number) => {
     const transfer = { bytes: copied, total: bytes, archiveBytes: copied, chunks: 0 };
     reportProgress(ctx, meter.report({ stream: name, phase: 'copy', ...transfer }));
@@ -108,7 +146,7 @@ async function copy(
     await withWorkers(ctx, 'copy', (pool) => pool.run(task, (progress) => onProgress(progress.bytes), signal));
   };
   const sourceLocation = locationOf(source);
-  const setCopy = { source, sourceLocation, directory, started, files, bytes, onProgress, copyInWorker, signal };
+  const setCopy = { source, sourceLocation, directory, started, files, bytes, onProgress, copyInWorker, order, signal };
   const buildResult = () => ({
     directory,
     files: files.length,
@@ -150,20 +188,19 @@ async function clearEarlierFailures(directory: string): Promise<void> {
 
 /** Lists all files of a set, including those added after the backup, with the manifest last. */
 async function listFilesToCopy(source: string, manifest: Manifest): Promise<CopiedFile[]> {
-  const { problems, added } = await detectSetChanges(source);
+  const files = await locationOf(source).readFileStates(source);
+  const { problems, added } = await detectSetChanges(source, { files });
   const [damage] = problems;
   if (damage !== undefined) {
     const text = `${damage.problem.message} The backup was not copied because it is damaged.`;
     throw new BackupError(damage.problem.code, text, { cause: damage.problem });
   }
   locationOf(source).assertCopyable(source, added);
-  const sizeOf = async (path: string) => (await storageOf(source).stat(joinPath(source, path)))?.size;
-  const extraFiles: CopiedFile[] = [];
-  for (const path of [...added, ...gitFileNames]) {
-    const size = await sizeOf(path);
-    if (size !== undefined) extraFiles.push({ path, size });
-  }
-  return [...manifest.files, ...extraFiles, { path: manifestName, size: (await sizeOf(manifestName)) ?? 0 }];
+  const extraFiles = [...added, ...gitFileNames].flatMap((path) => {
+    const size = files.get(path)?.size;
+    return size === undefined ? [] : { path, size };
+  });
+  return [...manifest.files, ...extraFiles, { path: manifestName, size: files.get(manifestName)?.size ?? 0 }];
 }
 
 async function assertHasManifest(source: string): Promise<void> {
@@ -230,37 +267,49 @@ export async function copyCatalogRecords(source: string, copy: string, { context
 }
 
 /**
- * Returns the sets that must be copied before a set so that its increments can be restored from the target, oldest
- * first. Sets are copied as a whole, so this includes the sets that the other increments of those sets need.
+ * Returns the sets that the increments of a set need, oldest first. Sets are copied as a whole, so this includes the sets
+ * that the other increments of those sets need.
  *
- * @param targetFolder The context's folder in the target location.
- * @throws BackupError `archiveMismatch` if a needed set is missing from the source or damaged in the target; an error of
- * the storage.
+ * @throws BackupError `archiveMismatch` if a needed set is missing; `archived`, or an error of the storage.
  */
-async function findMissingAncestors(set: string, manifest: Manifest, targetFolder: string): Promise<string[]> {
-  const inSource = AncestorFinder.around(set);
-  const inTarget = new AncestorFinder(targetFolder);
+async function readAncestors(set: string, manifest: Manifest): Promise<Ancestor[]> {
+  const cache = new ManifestCache();
+  const finder = AncestorFinder.around(set, cache);
   const manifests = new Map([[set, manifest]]);
   for (const [current, { streams }] of manifests) {
     for (const entry of streams) {
-      const ancestors = await inSource.findAncestors(entry).catch((error: unknown) => {
+      const links = await finder.findAncestors(entry).catch((error: unknown) => {
         if (current === set) throw error;
         // Another stream's broken chain in an older set does not prevent the copy.
         toFileProblem(error);
         return [];
       });
-      for (const link of ancestors) if (!manifests.has(link.set)) manifests.set(link.set, await readManifest(link.set));
+      for (const link of links) if (!manifests.has(link.set)) manifests.set(link.set, await cache.read(link.set));
     }
   }
   manifests.delete(set);
-  const missing: string[] = [];
-  for (const [ancestor, each] of [...manifests].sort(([, a], [, b]) => a.started.localeCompare(b.started))) {
-    const [point] = listChainPoints(ancestor, each).values();
-    const existing = point && (await inTarget.findPoint(point.entry.name, point.reference));
-    if (existing === undefined) missing.push(ancestor);
-    else await assertUndamaged(existing.link.set);
-  }
-  return missing;
+  return [...manifests]
+    .map(([source, each]) => ({ source, manifest: each, bytes: each.files.reduce((sum, { size }) => sum + size, 0) }))
+    .sort((a, b) => a.manifest.started.localeCompare(b.manifest.started));
+}
+
+/**
+ * Returns the ancestors that the target lacks.
+ *
+ * @param targetFolder The context's folder in the target location.
+ * @throws BackupError `archiveMismatch` if one is damaged in the target; an error of the storage.
+ */
+async function findMissingAncestors(ancestors: readonly Ancestor[], targetFolder: string): Promise<Ancestor[]> {
+  const finder = new AncestorFinder(targetFolder);
+  const limit = traitsOf(targetFolder).isMetered ? maxConcurrentSets : 1;
+  const missing = await inParallel(ancestors, limit, async (ancestor) => {
+    const [point] = listChainPoints(ancestor.source, ancestor.manifest).values();
+    const existing = point && (await finder.findPoint(point.entry.name, point.reference));
+    if (existing === undefined) return [ancestor];
+    await assertUndamaged(existing.link.set);
+    return [];
+  });
+  return missing.flat();
 }
 
 /** Reads no archive, so it finds only the damage that shows in the files' sizes and times, or that a verification recorded. */

@@ -24,6 +24,14 @@ const maxConcurrentSets = 8;
 /** The restore points of a set that are increments, by the start time of their parent's set. */
 type IncrementsByParent = Map<number, RestorePoint[]>;
 type Sibling = IncrementsByParent | 'inProgress' | 'unreadable';
+/** The other sets of a context's folder, by directory. */
+export type Siblings = ReadonlyMap<string, Sibling>;
+
+/** Returns the sentence that keeps a set for the increments in the sets of these names, or undefined if there are none. */
+export function describeDependents(names: readonly string[]): string | undefined {
+  const list = names.length <= 3 ? joinNames(names) : `${names[0]} and ${names.length - 1} other sets`;
+  return names.length === 0 ? undefined : `The increments in ${list} need it.`;
+}
 
 /** Finds out whether increments need a set. Reads each other set once, so that a prune can check before each removal. */
 export class DependentFinder {
@@ -39,7 +47,11 @@ export class DependentFinder {
    * @throws BackupError `fileAccess`; an error of the storage.
    */
   async explainNeed(set: string, started: number, alsoDeleted: readonly string[] = []): Promise<string | undefined> {
-    const siblings = await this.readSiblings(dirname(set), new Set([set, ...alsoDeleted]));
+    return await this.explainNeedAmong(await this.readSiblings(dirname(set), [set, ...alsoDeleted]), set, started);
+  }
+
+  /** Like {@link explainNeed}, but considers only these other sets, so that one listing serves several sets. */
+  async explainNeedAmong(siblings: Siblings, set: string, started: number): Promise<string | undefined> {
     if ([...siblings.values()].includes('inProgress')) return 'A backup or copy that is in progress may need it.';
     const isOlder = (other: string) => parseSetFolderTime(basename(other)) < started - 1000;
     const [unreadable] = [...siblings].find(([other, found]) => found === 'unreadable' && !isOlder(other)) ?? [];
@@ -54,8 +66,7 @@ export class DependentFinder {
         break;
       }
     }
-    const list = names.length <= 3 ? joinNames(names) : `${names[0]} and ${names.length - 1} other sets`;
-    return names.length === 0 ? undefined : `The increments in ${list} need it.`;
+    return describeDependents(names);
   }
 
   /**
@@ -70,7 +81,13 @@ export class DependentFinder {
     throw new BackupError('fileAccess', `${set} cannot be deleted. ${why} ${advice}`);
   }
 
-  private async readSiblings(folder: string, excluded: ReadonlySet<string>): Promise<Map<string, Sibling>> {
+  /**
+   * Lists the sets in a context's folder, including those that are being written.
+   *
+   * @throws BackupError `fileAccess`; an error of the storage.
+   */
+  async readSiblings(folder: string, omitted: readonly string[]): Promise<Siblings> {
+    const excluded = new Set(omitted);
     const { folders, linkedFolders } = await listFolder(folder);
     const others = [...folders, ...linkedFolders]
       .filter((name) => name !== catalogFolderName)

@@ -45,7 +45,7 @@ export interface PruneSetsRequest extends PruneRequest, RemovalOptions {
  * other, across all processes. {@link PruneLocks} describes the exception for a full disk.
  *
  * Prunes of a bucket can overlap. That is safe, because a set is only ever removed in favor of newer restore points,
- * and these are checked again between the removals.
+ * and these are checked again before each batch of removals.
  *
  * @throws BackupError `cancelled` or an error of the storage, before anything is removed
  */

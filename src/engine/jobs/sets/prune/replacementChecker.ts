@@ -6,7 +6,7 @@ import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import type { Catalog } from '../../../catalog/catalog';
 import { ignoreUnreadable } from '../../../catalog/logs/catalogFolder';
 import type { CatalogSet, RestorePoint } from '../../../catalog/restorePoint';
-import type { SetReader } from '../../../catalog/setReader';
+import type { SetReader, VerifiedSets } from '../../../catalog/setReader';
 import { traitsOf } from '../../../storage/address';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../util/async/inParallel';
@@ -80,8 +80,13 @@ export class ReplacementChecker {
       removed,
     );
     const directories = [...new Set(remotePoints.map(({ point }) => point.set.directory))];
-    if (checksAgain) await this.sets.checkAll(directories, { signal: this.signal });
-    const doubtful = groupBy(await this.findDoubtfulPoints(remotePoints, comparesObjects), ({ point }) => keyOf(point));
+    const [verified] = await Promise.all([
+      this.sets.listVerifiedSets(directories),
+      checksAgain && this.sets.checkAll(directories, { signal: this.signal }),
+    ]);
+    const doubtful = groupBy(await this.findDoubtfulPoints(remotePoints, verified, comparesObjects), ({ point }) =>
+      keyOf(point),
+    );
     const unreplaced = new Map<CatalogSet, string>();
     if (doubtful.size === 0) return unreplaced;
     await mapYielding(
@@ -94,8 +99,11 @@ export class ReplacementChecker {
     return unreplaced;
   }
 
-  private async findDoubtfulPoints(points: readonly ReliedPoint[], comparesObjects: boolean): Promise<DoubtfulPoint[]> {
-    const verified = await this.sets.listVerifiedSets(points.map(({ point }) => point.set.directory));
+  private async findDoubtfulPoints(
+    points: readonly ReliedPoint[],
+    verified: VerifiedSets,
+    comparesObjects: boolean,
+  ): Promise<DoubtfulPoint[]> {
     const found = await inParallel(
       [...groupBy(points, ({ point }) => point.set)],
       maxConcurrentSets,
