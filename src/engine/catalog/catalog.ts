@@ -186,10 +186,12 @@ export class Catalog {
 
   /**
    * Returns the latest good backup of the whole account. A backup with messages also counts as a configuration backup.
+   *
+   * @param before Time before which the backup must have been started, in milliseconds since 1970.
    */
-  findLastAccountBackup(content: 'messages' | 'configuration'): CatalogSet | undefined {
+  findLastAccountBackup(content: 'messages' | 'configuration', before = Infinity): CatalogSet | undefined {
     return this.input.sets
-      .filter(({ account }) => account === 'messages' || account === content)
+      .filter(({ account, started }) => started < before && (account === 'messages' || account === content))
       .toSorted((a, b) => b.started - a.started)
       .find((set) => !this.isFuture(set) && set.points.every((point) => this.isGood(point)));
   }

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
 import type { BackupListing, BackupResult, CopyBackupResult } from '../../../src/engine';
+import { parseSetFolderTime } from '../../../src/engine/backupSet/layout/layout';
+import { eventually } from '../../support/eventually';
 import { natsServerPath } from '../../support/servers/tools';
 import { useArchiveMock } from '../../support/storage/archiveMock';
 import { startMinio } from '../../support/storage/minio';
@@ -66,6 +68,61 @@ describe('the command-line tool with sets in an archive storage class', () => {
     }
   });
 
+  it('is complete without an archived set whose streams have later backups or are excluded', async () => {
+    await withClient(tool.url(), (_, jsm) => jsm.streams.add({ name: 'OTHER' }));
+    try {
+      const { set: old } = await backUp();
+      // The name of an archived set shows its time only to the second.
+      await eventually(() => assert.ok(Date.now() >= parseSetFolderTime(basename(old)) + 1000));
+      await backUp(1, '--stream', 'KV_settings');
+      mock.archive(old);
+      const { out } = await tool.run(location, ['copy', 'latest', await s3.newLocation()]);
+      const { extraSets } = (JSON.parse(out) as { result: CopyBackupResult }).result;
+      assert.deepEqual(
+        extraSets?.map(({ source, streams, error }) => [source, streams, error?.code]),
+        [[old, ['OTHER'], 'archived']],
+      );
+      await tool.succeed(location, ['copy', 'latest', await s3.newLocation(), '--exclude', 'OTHER']);
+    } finally {
+      await deleteStream(tool.url(), 'OTHER');
+    }
+  });
+
+  it('only warns if the target already has the needed set whose manifest is archived', async () => {
+    await withClient(tool.url(), (_, jsm) => jsm.streams.add({ name: 'OTHER' }));
+    try {
+      const { set: old } = await backUp();
+      await backUp(1, '--stream', 'KV_settings');
+      const line = ['copy', 'latest', await s3.newLocation()];
+      await tool.succeed(location, line);
+      mock.archive(old);
+      await assertAsksToThaw(line, 0);
+    } finally {
+      await deleteStream(tool.url(), 'OTHER');
+    }
+  });
+
+  it('is incomplete if a set that was copied for one stream needs an archived base for another', async () => {
+    const publish = (count: number) =>
+      withClient(tool.url(), async (nc) => {
+        for (let index = 0; index < count; index++) await nc.jetstream().publish('OTHER', crypto.randomUUID());
+      });
+    await withClient(tool.url(), (_, jsm) => jsm.streams.add({ name: 'OTHER' }));
+    try {
+      await publish(40);
+      const { directory: base = '' } = await tool.succeed<BackupResult>(location, ['backup', '--incremental']);
+      await publish(1);
+      await backUp(40, '--incremental');
+      assert.ok((await backUp(1, '--incremental', '--stream', 'KV_settings')).increment);
+      mock.archive(base);
+      const line = ['copy', 'latest', await s3.newLocation()];
+      await assertAsksToThaw(line, 3);
+      await assertAsksToThaw(line, 3);
+    } finally {
+      await deleteStream(tool.url(), 'OTHER');
+    }
+  });
+
   const extents = {
     'every object': (set: string) => set,
     'only the archives': (set: string) => new RegExp(`/${basename(set)}/.*\\.s2$`),
@@ -94,8 +151,7 @@ describe('the command-line tool with sets in an archive storage class', () => {
           await tool.succeed(location, ['list']);
           mock.archive(objectsOf(old));
           const target = await s3.newLocation();
-          // Only a readable manifest shows that the set is needed.
-          await assertAsksToThaw(['copy', 'latest', target], title === 'every object' ? 0 : 3);
+          await assertAsksToThaw(['copy', 'latest', target], 3);
           assert.deepEqual(
             (await tool.intactSets(target)).map((set) => basename(set)),
             [basename(newest)],

@@ -65,6 +65,14 @@ describe('copy latest to a bucket that already has its sets @quick', () => {
         assert.equal(code, 3, out);
       });
 
+      it('is incomplete if it copies from that bucket, in which the manifest of an extra set is archived', async () => {
+        const { archive, hook } = createArchiveRules();
+        archive(extra);
+        const target = tool.folder(`thawed${flags.length}`);
+        const { code, out } = await tool.run(copy[2] ?? '', ['copy', 'latest', target, ...flags], { hook });
+        assert.equal(code, 3, out);
+      });
+
       it('fails if the copy of an extra set lacks an archive', async () => {
         await tool.s3.delete(`${extra}/${(await tool.s3.keys(extra)).find((key) => key.endsWith('.s2'))}`);
         assert.ok((await copyAgain(flags.length === 0 ? 1 : 4)).output.includes(`${extra} already exists`));

@@ -9,6 +9,7 @@ import type { Catalog } from '../catalog';
 import { isDeleted } from '../judgement/streamHistory';
 import { isDataRestorePoint, type CatalogSet } from '../restorePoint';
 import { describeIgnoredSets } from './explainRestorePoints';
+import { findArchivedNeeds } from './findArchivedNeeds';
 import { selectPoint, type ReadBackups } from './selectDefaultRestorePoints';
 
 /** The stream or bucket of which a set must have an archive. A bucket can also have the name of its stream. */
@@ -30,7 +31,7 @@ export interface ExtraSet {
  * the last good one before each open loss. Deleted streams are left out. An excluded stream keeps only the points before its losses.
  *
  * @param before A time in milliseconds since 1970. The sets are then those that a restore from before it uses.
- * @throws BackupError as {@link findLatestSet}. The choice of the extra sets never fails.
+ * @throws BackupError as {@link findLatestSet}. The choice of the extra sets fails only if the store does.
  */
 export async function findSetsToCopy(
   readBackups: ReadBackups,
@@ -58,13 +59,19 @@ export async function findSetsToCopy(
   const newest = await findLatestSet(() => Promise.resolve(backups), undefined, before);
   const { histories, regularSets } = backups.catalog;
   const bySet = groupBy(listPoints(backups.catalog), ({ set }) => set.directory);
-  const extraSets = regularSets.flatMap(({ directory }) => {
+  const readable = regularSets.flatMap(({ directory, started }) => {
     const streams = bySet.get(directory)?.map(({ stream }) => stream);
-    if (streams === undefined || directory === newest) return [];
-    const hasOpenLoss = streams.some((stream) => histories.get(stream)?.resets[0] !== undefined);
-    return { directory, streams: streams.sort(), ...(hasOpenLoss && { hasOpenLoss }) };
+    return streams === undefined || directory === newest ? [] : { directory, started, streams };
   });
-  return { newest, extraSets, warning: describeIgnoredSets(backups, {}, new Map())[0] };
+  const needed = [...readable, ...(await findArchivedNeeds(backups, exclude, before))];
+  const extraSets = needed
+    .sort((a, b) => b.started - a.started)
+    .map(({ directory, streams }) => {
+      const hasOpenLoss = streams.some((stream) => histories.get(stream)?.resets[0] !== undefined);
+      return { directory, streams: streams.sort(), ...(hasOpenLoss && { hasOpenLoss }) };
+    });
+  const unreadableSets = backups.unreadableSets.filter(({ isArchived }) => !isArchived);
+  return { newest, extraSets, warning: describeIgnoredSets({ ...backups, unreadableSets }, {}, new Map())[0] };
 }
 
 /**

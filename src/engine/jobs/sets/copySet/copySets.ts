@@ -1,9 +1,12 @@
 import { basename, dirname } from 'node:path';
 import { locationOf } from '../../../backupSet/location/locationOf';
+import { readManifest } from '../../../backupSet/manifest/manifestFile';
+import { AncestorFinder } from '../../../backupSet/read/ancestorFinder';
 import type { ExtraSet } from '../../../catalog/queries/findLatestSet';
 import { isCancelled, toPlainError, type PlainError } from '../../../errors';
 import type { CopyBackupResult, ExtraSetCopy } from '../../../results/runResults';
 import { isWithin, joinPath } from '../../../storage/address';
+import { toFileProblem } from '../../../storage/storedFiles';
 import type { OperationContext } from '../../run/operationContext';
 import { copySet, type CopySetRequest } from './copySet';
 import { copyStandaloneSet } from './copyStandaloneSet';
@@ -26,16 +29,16 @@ export async function copySets(request: CopySetsRequest, ctx: OperationContext):
   const ancestors = [...(result.ancestors ?? [])];
   const extraSets: ExtraSetCopy[] = [];
   for (const { directory: source, ...purpose } of request.extraSets) {
-    // This run has just copied and verified such a set for an increment.
-    if (ancestors.some((each) => basename(each) === basename(source))) continue;
     try {
       const copied = await copy({ ...request, source, trustsExistingCopy: true }, ctx);
+      // A set that this run has copied for an increment is reported again only if its own increments needed more.
+      if (!ancestors.includes(copied.directory) || copied.ancestors !== undefined)
+        extraSets.push({ source, ...purpose, copy: copied });
       ancestors.push(...(copied.ancestors ?? []));
-      extraSets.push({ source, ...purpose, copy: copied });
     } catch (thrown) {
       if (isCancelled(thrown)) throw thrown;
       const error = toPlainError(thrown);
-      const isInTarget = await hasArchivedCopy({ ...request, source }, dirname(result.directory), error);
+      const isInTarget = await hasArchivedCopy({ ...request, source }, purpose, dirname(result.directory), error);
       extraSets.push({ source, ...purpose, error, ...(isInTarget && { isInTarget }) });
     }
   }
@@ -45,11 +48,22 @@ export async function copySets(request: CopySetsRequest, ctx: OperationContext):
 /** Returns whether a copy failed only because a lifecycle rule has archived a set that the target's context folder already has. */
 async function hasArchivedCopy(
   { source, full }: CopySetsRequest,
+  { streams }: Pick<ExtraSet, 'streams'>,
   folder: string,
   { code, path }: PlainError,
 ): Promise<boolean> {
   if (code !== 'archived') return false;
   // A standalone copy can have another name, and reads no other set in the target.
   if (full) return path !== undefined && isWithin(path, folder);
-  return await locationOf(folder).isTaken(joinPath(folder, basename(source)));
+  const copy = joinPath(folder, basename(source));
+  if (!(await locationOf(folder).isTaken(copy))) return false;
+  // A set that was copied for the increments of other streams can lack the ancestors of these.
+  try {
+    const finder = AncestorFinder.around(copy);
+    for (const entry of (await readManifest(copy)).streams)
+      if (streams.includes(entry.name)) await finder.findAncestors(entry);
+    return true;
+  } catch (error) {
+    return toFileProblem(error).code === 'archived';
+  }
 }
