@@ -18,6 +18,7 @@ import { parseBenchOptions } from './options.mjs';
 import { compareOutages } from './outages.mjs';
 import { readCpuSeconds } from './processor.mjs';
 import { measureConsumerRestores, measureDrills, measureObjectRestores } from './parts.mjs';
+import { benchRemoteChain } from './remoteChain.mjs';
 import { compareRepairs, measureKeyWrites } from './repairs.mjs';
 import { benchSalvage } from './salvage.mjs';
 import { createStreams, removeStreams } from './streams.mjs';
@@ -33,6 +34,7 @@ try {
     for (const version of options.servers) {
       if (workload.uploads) measurements.push(...(await benchEncryptedUpload(workload, version, options.runs)));
       else if (workload.history) measurements.push(...(await benchLongHistory(workload, version, options.runs)));
+      else if (workload.hasRemoteChain) measurements.push(...(await benchRemoteChain(workload, version, options.runs)));
       else if (workload.salvages) measurements.push(...(await benchSalvage(workload, version, options.runs)));
       else await benchWorkload(workload, version, options);
     }

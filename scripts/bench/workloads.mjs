@@ -28,6 +28,7 @@
  * @property {boolean} [drills] Whether to time only a drill.
  * @property {boolean} [uploads] Whether to time only an encrypted backup to object storage.
  * @property {'folder' | 'bucket'} [history] If set, time the commands on a location of this kind with 1,000 sets.
+ * @property {boolean} [hasRemoteChain] Whether to time only the copy, verification and prune of a chain in a bucket.
  * @property {boolean} [exportsMessages] Whether to time only the `messages` command, and a verification.
  * @property {boolean} [salvages] Whether to time only a salvage of the store, and a verification.
  * @property {boolean} [filters] Whether to also time a restore that drops the last tenth of the messages.
@@ -206,6 +207,18 @@ export const workloads = [
     cluster: false,
     inQuick: false,
     history: 'bucket',
+    onlyByName: true,
+  },
+  {
+    id: 'chain-s3-far',
+    title: '30 increments of 2 streams in a bucket, 40 ms round trip',
+    streams: 2,
+    messages: 2000,
+    messageSize: 256,
+    roundTripMs: 40,
+    cluster: false,
+    inQuick: false,
+    hasRemoteChain: true,
     onlyByName: true,
   },
   {
