@@ -118,7 +118,12 @@ export function listNames({ streams, isBucket }) {
  */
 export async function removeStreams(nc) {
   const jsm = await nc.jetstreamManager({ timeout: 60_000 });
-  await forEachConcurrently(await jsm.streams.names().next(), (name) => jsm.streams.delete(name));
+  // A cluster can still list a stream that it has just deleted.
+  const remove = (/** @type {string} */ name) =>
+    jsm.streams
+      .delete(name)
+      .catch((error) => (error.api_error?.err_code === 10059 ? undefined : Promise.reject(error)));
+  await forEachConcurrently(await jsm.streams.names().next(), remove);
   if ((await jsm.streams.names().next()).length > 0) await removeStreams(nc);
 }
 
