@@ -32,7 +32,7 @@ function scanTopLevelFields(text: string, isNested = false): Map<string, string 
     if (first === '{' || first === '[') depth += 1;
     else if (first === '}' || first === ']') depth -= 1;
     // A string without its closing quote includes the rest of its line.
-    else if (first === '"') lastString = scanner.getTokenError() ? '' : scanner.getTokenValue();
+    else if (first === '"') lastString = text[scanner.getPosition() - 1] === '"' ? scanner.getTokenValue() : '';
     if (depth === 0 && first === '}' && isNested) break;
     if (field !== undefined) fields.set(field, first === '"' && lastString !== '' ? lastString : undefined);
     field = first === ':' && depth === 1 ? lastString.toLowerCase() : undefined;

@@ -1,12 +1,11 @@
 import { existsSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { join } from 'node:path';
 import { commands, extensions, Uri, workspace, type CancellationToken } from 'vscode';
 import {
   assessExport,
   configurationFolderOf,
   ConfigurationReader,
   createOmissionCheck,
-  describeQuantities,
   entityKey,
   isBackupError,
   isInExportScope,
@@ -22,13 +21,13 @@ import type { Configurations } from '../../services/configuration/configurations
 import { runSequentially } from '../../services/runs/cancellation';
 import type { Settings } from '../../services/settings';
 import { confirm, runPromptSteps } from '../../ui/questions/ask';
-import { countOf, formatFirstNames, formatItemName, joinNames } from '../../ui/format';
+import { countOf, formatFirstNames, joinNames } from '../../ui/format';
 import { summarizeJudgement, type Summary } from '../../ui/describeFindings';
 import { t } from '../../ui/l10n';
 import { showModal } from '../../ui/questions/dialogs';
 import { createCommandAction, type NotificationAction } from '../../ui/notify';
-import { formatFieldValue } from '../../ui/texts/formatFieldValue';
 import type { BackupPrompts } from './backupPrompts';
+import { buildOverwriteQuestion } from './buildOverwriteQuestion';
 import type { FolderPrompts, FolderServices } from '../configurationFiles/folderPrompts';
 import { saveEdits } from '../configurationFiles/saveEdits';
 import { withConsumerStreams, type ConsumerStreams } from '../configurationFiles/withConsumerStreams';
@@ -39,9 +38,6 @@ import type { SelectedContext, Selection } from '../options/selection';
  * are already open.
  */
 const maxEditors = 20;
-
-/** Maximum number of differences that the dialog lists. */
-const maxListedChanges = 8;
 
 type FolderBackupRequest = Omit<Parameters<Configurations['backUp']>[0], 'removeGone'>;
 
@@ -325,50 +321,6 @@ function listOptionalStreams({ streams, omitted = [] }: FolderBackupRequest, pai
   return pairs.flatMap(({ compared: { kind, state, stream } }) =>
     kind === 'stream' && state === 'onlyLive' && !taken.has(stream) ? stream : [],
   );
-}
-
-/** Builds the dialog that lists the values that would be overwritten, because it covers their diffs. */
-function buildOverwriteQuestion(
-  { context, directory }: FolderBackupRequest,
-  pairs: LiveComparison['pairs'],
-  problems: readonly ComparisonProblem[],
-  newItems: readonly EntityName[],
-): { question: string; detail: string } {
-  const lines = [
-    ...pairs.flatMap(({ compared }) =>
-      compared.changes.map((change) => {
-        const [inFile, onServer] = describeQuantities(compared.kind, change) ?? [
-          formatFieldValue(change.from),
-          formatFieldValue(change.to),
-        ];
-        return t(
-          '{0}: {1} is {2} in the file and {3} on the server.',
-          formatItemName(compared),
-          change.field,
-          inFile,
-          onServer,
-        );
-      }),
-    ),
-    ...problems.map(({ file = '' }) => t('{0} could not be compared with the server.', relative(directory, file))),
-  ];
-  const omitted = lines.length - maxListedChanges;
-  const newNames = escapeInvisible(formatFirstNames(newItems.map(formatItemName), maxListedChanges));
-  return {
-    question:
-      pairs.length === 0
-        ? t('Overwrite the files with the configuration of {0}?', context)
-        : t('Overwrite {0} with the configuration of {1}?', countOf(pairs.length, 'file'), context),
-    detail: [
-      ...lines.slice(0, maxListedChanges).map(escapeInvisible),
-      ...(omitted > 0 ? [t('… and {0} more', omitted)] : []),
-      ...(newItems.length > 0
-        ? ['', t('The export also adds {0}, for {1}.', countOf(newItems.length, 'file'), newNames)]
-        : []),
-      '',
-      t('Edits that were not applied are replaced. A copy of each overwritten file is kept in the "undo" folder.'),
-    ].join('\n'),
-  };
 }
 
 /** Summarizes the written files, the copies of replaced files, the obsolete files, and the causes of failures. */
