@@ -32,6 +32,15 @@ const streamFieldPatterns = {
 };
 
 /**
+ * Matches a new file that has only its names so far. VS Code counts the field that is being typed for `maxProperties`,
+ * but not for `additionalProperties`, because it has no value yet.
+ */
+const newFileSchema = {
+  patternProperties: { [`^(name|description|${streamFields.join('|')})$`]: {} },
+  additionalProperties: false,
+};
+
+/**
  * Generates the JSON schema in media/schemas for a configuration kind from the field table and the field documentation.
  * Only `npm run fields` and a test call this. Nothing in this folder is bundled.
  */
@@ -39,7 +48,7 @@ export function schemaText(kind: ConfigurationKind): string {
   const { struct, identifyingFields, nameKeywords } = schemaRoots[kind];
   const resemblance = {
     type: 'object',
-    anyOf: [{ maxProperties: 1 }, ...identifyingFields.split(' ').map((name) => ({ required: [name] }))],
+    anyOf: [{ maxProperties: 1 }, newFileSchema, ...identifyingFields.split(' ').map((name) => ({ required: [name] }))],
   };
   const $ref = `#/definitions/${struct}`;
   return stringifyJson(

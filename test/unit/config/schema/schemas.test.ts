@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { SchemaObject } from 'ajv';
+import { getLanguageService, TextDocument, type JSONSchema } from 'vscode-json-languageservice';
 import { draftSchemaText, schemaText } from '../../../../scripts/schema/schemaText';
 import {
   readSchema,
@@ -28,6 +29,21 @@ for (const kind of ['stream', 'consumer'] as const) {
         assert.match(text, /^[A-Z][^]{15,}\.\n\n/, path);
         assert.doesNotMatch(text, /undefined|NaN/, path);
       }
+    });
+
+    it('completes a field that is being typed in a new file, unless the file belongs to another tool', async () => {
+      const service = getLanguageService({});
+      service.configure({
+        schemas: [{ uri: 'test:/schema', fileMatch: ['*'], schema: readSchema(kind) as JSONSchema }],
+      });
+      const canComplete = async (start: string) => {
+        const text = TextDocument.create('test:/new.json', 'json', 1, `${start}" }`);
+        const list = await service.doComplete(text, text.positionAt(start.length), service.parseJSONDocument(text));
+        return list?.items.some(({ label }) => label === 'num_replicas');
+      };
+      assert.equal(await canComplete('{ "name": "A", "num'), true);
+      assert.equal(await canComplete('{ "name": "A", "description": "B", "'), true);
+      assert.equal(await canComplete('{ "name": "A", "version": 1, "num'), false);
     });
 
     it('states the unit of each integer field', () => {
