@@ -13,6 +13,9 @@ import { isApiReply, ServerRequest } from './serverRequest';
 import type { ServerTransport } from './serverTransport';
 import { parseSubjectPrefixes, appendSubjectTokens, parseSubject, type Subject } from './subject';
 
+/** Number of pending requests above which further ones share a system call, because the server is busy anyway. */
+const minPipelinedRequests = 32;
+
 /**
  * Information that the connected server reports about itself. After a reconnect it may describe a different server.
  * Use it only for properties of the connection. Another server may handle JetStream requests, so take version rules and
@@ -93,8 +96,7 @@ export class ServerConnection {
   private readonly leaveLink: () => Promise<void>;
   private readonly subscriptions = new Set<Subscription>();
   private readonly permissionErrorListeners = new Set<PermissionErrorListener>();
-  /** Callbacks that fail the pending requests on a disconnect. */
-  private readonly pendingRequestRejecters = new Set<() => void>();
+  private readonly pendingRequests = new Set<ServerRequest>();
   /** Callbacks that fail the pending pings when the connection closes, which the client would leave unsettled. */
   private readonly pendingPingRejecters = new Set<() => void>();
   private closeReason: BackupError | undefined;
@@ -171,7 +173,7 @@ export class ServerConnection {
 
   /** Whether the connection has its own client, has never been interrupted, and has received a reply to every request. */
   get isReusable(): boolean {
-    return this.isConnected && !this.isBorrowed && !this.hasFailed && this.pendingRequestRejecters.size === 0;
+    return this.isConnected && !this.isBorrowed && !this.hasFailed && this.pendingRequests.size === 0;
   }
 
   /** Returns another connection on the same client. Closing either one ends only its own requests and subscriptions. */
@@ -272,26 +274,30 @@ export class ServerConnection {
     headers: readonly (readonly [name: string, value: string])[] = [],
     isServerReply = isApiReply,
   ): Promise<Uint8Array> {
-    const block = new MsgHdrsImpl();
-    for (const [name, value] of headers) block.append(name, value);
-    const { muxSubscriptions } = this.protocol;
+    const block = headers.length > 0 ? new MsgHdrsImpl() : undefined;
+    for (const [name, value] of headers) block?.append(name, value);
+    const { muxSubscriptions, transport } = this.protocol;
     const request = new ServerRequest(muxSubscriptions, subject, timeoutMs, isServerReply);
-    const onLost = () => request.cancel(new NatsError('the connection was lost', ErrorCode.Disconnect));
-    this.pendingRequestRejecters.add(onLost);
+    this.pendingRequests.add(request);
     try {
+      if (this.pendingRequests.size > minPipelinedRequests) (transport as ServerTransport).combineWrites();
       this.protocol.request(request);
       const reply = `${muxSubscriptions.baseInbox}${request.token}`;
-      this.#client.publish(subject, data, { reply, ...(headers.length > 0 && { headers: block }) });
+      // The client would allocate separate memory for each text, whereas small buffers share a pool.
+      const bytes = typeof data === 'string' ? Buffer.from(data) : data;
+      this.#client.publish(subject, bytes, block ? { reply, headers: block } : { reply });
     } catch (error) {
       request.cancel(error as NatsError);
     }
     try {
-      return await request.waitForReply();
+      return await request.reply;
     } catch (error) {
       this.hasFailed = true;
+      // A client that has lost its server fails the requests with a timeout, and reports the reason only afterward.
+      if (!this.isClosing && this.protocol.isClosed()) await this.#link.client.closed();
       throw error;
     } finally {
-      this.pendingRequestRejecters.delete(onLost);
+      this.pendingRequests.delete(request);
     }
   }
 
@@ -391,7 +397,7 @@ export class ServerConnection {
     this.isClosing = true;
     const left = this.leaveLink();
     for (const subscription of this.subscriptions) this.unsubscribe(subscription);
-    for (const onLost of this.pendingRequestRejecters) onLost();
+    this.failPendingRequests();
     await left;
     this.handleClosed(undefined);
   }
@@ -430,6 +436,11 @@ export class ServerConnection {
     if (this.subscriptions.delete(subscription)) subscription.unsubscribe();
   }
 
+  private failPendingRequests(): void {
+    for (const request of this.pendingRequests)
+      request.cancel(new NatsError('the connection was lost', ErrorCode.Disconnect));
+  }
+
   private handleClosed(error: unknown): void {
     const { resolveClosed } = this;
     if (resolveClosed === undefined) return;
@@ -455,7 +466,7 @@ export class ServerConnection {
     switch (status.type as string) {
       case 'disconnect':
         this.hasFailed = true;
-        for (const onLost of this.pendingRequestRejecters) onLost();
+        this.failPendingRequests();
         this.onStatus({ kind: 'disconnected', error: this.lostError(undefined) });
         break;
       case 'reconnect':

@@ -1,42 +1,52 @@
-import { ErrorCode, NatsError, type Msg } from 'nats/lib/nats-base-client/core';
+import { ErrorCode, NatsError, type Msg, type Request } from 'nats/lib/nats-base-client/core';
 import type { MuxSubscription } from 'nats/lib/nats-base-client/muxsubscription';
-import { RequestOne } from 'nats/lib/nats-base-client/request';
+import { nuid } from 'nats/lib/nats-base-client/nuid';
 
-/** The client library also cancels a request after its reply. A new error for each would cost a stack trace. */
-const finishedError = NatsError.errorForCode(ErrorCode.Cancelled);
-
-/** A request that keeps waiting if another client replies. */
-export class ServerRequest extends RequestOne {
-  private hasIgnoredReply = false;
-  private isFinished = false;
+/**
+ * A request that keeps waiting if another client replies. It has one promise instead of the client library's three, because
+ * a restore sends several requests for each key.
+ */
+export class ServerRequest implements Request {
+  readonly token = nuid.next();
+  /** Number of replies that did not come from the server. */
+  received = 0;
+  /** The data of the server's first reply. */
+  readonly reply: Promise<Uint8Array>;
+  private resolve!: (data: Uint8Array) => void;
+  private reject!: (error: Error) => void;
+  private readonly timer: NodeJS.Timeout;
 
   constructor(
-    inbox: MuxSubscription,
-    subject: string,
+    private readonly inbox: MuxSubscription,
+    readonly requestSubject: string,
     timeoutMs: number,
     private readonly isServerReply: ReplyFilter,
   ) {
-    super(inbox, subject, { timeout: timeoutMs }, false);
+    this.reply = new Promise((resolve, reject) => {
+      this.resolve = resolve;
+      this.reject = reject;
+    });
+    this.timer = setTimeout(() => this.cancel(NatsError.errorForCode(ErrorCode.Timeout)), timeoutMs);
   }
 
-  override resolver(error: Error | null, message: Msg): void {
-    this.isFinished = error !== null || this.isServerReply(message.data);
-    if (this.isFinished) super.resolver(error, message);
-    else this.hasIgnoredReply = true;
+  resolver(error: Error | null, message: Msg): void {
+    if (error !== null) return this.cancel(error);
+    const { data } = message;
+    if (this.isServerReply(data)) {
+      this.stopWaiting();
+      this.resolve(data);
+    } else this.received += 1;
   }
 
-  override cancel(error?: NatsError): void {
-    super.cancel(this.isFinished ? finishedError : error);
+  cancel(error: Error = NatsError.errorForCode(ErrorCode.Cancelled)): void {
+    this.stopWaiting();
+    const isTimeout = error instanceof NatsError && error.code === (ErrorCode.Timeout as string);
+    this.reject(isTimeout && this.received > 0 ? new UnansweredRequestError(this.requestSubject) : error);
   }
 
-  async waitForReply(): Promise<Uint8Array> {
-    try {
-      return (await Promise.race([this.timer, this.deferred])).data;
-    } catch (error) {
-      this.cancel();
-      const isTimeout = error instanceof NatsError && error.code === (ErrorCode.Timeout as string);
-      throw isTimeout && this.hasIgnoredReply ? new UnansweredRequestError(this.requestSubject) : error;
-    }
+  private stopWaiting(): void {
+    clearTimeout(this.timer);
+    this.inbox.cancel(this);
   }
 }
 
@@ -45,8 +55,8 @@ type ReplyFilter = (data: Uint8Array) => boolean;
 
 const startsWith =
   (pattern: RegExp): ReplyFilter =>
-  (data) =>
-    pattern.test(String.fromCharCode(...data.subarray(0, 48)));
+  ({ buffer, byteOffset, length }) =>
+    pattern.test(Buffer.from(buffer, byteOffset, length).toString('latin1', 0, 48));
 
 /**
  * Recognizes a reply of the JetStream API or of a system service by its first field. Any client that subscribes to a

@@ -115,6 +115,15 @@ export class ServerTransport extends NodeTransport {
     this.socket.uncork();
   }
 
+  /** Holds writes back until the queued microtasks have run, and then sends them in a single system call. */
+  combineWrites(): void {
+    const { socket } = this;
+    // During a reconnect, the transport has no socket yet, and the client buffers the writes.
+    if (!this.connected || this.isClosed || socket.writableCorked > 0) return;
+    socket.cork();
+    process.nextTick(() => socket.uncork());
+  }
+
   override async peekInfo(): Promise<ServerInfo> {
     try {
       return await super.peekInfo();
