@@ -17,7 +17,7 @@ import { measureMessageExport } from './messages.mjs';
 import { parseBenchOptions } from './options.mjs';
 import { compareOutages } from './outages.mjs';
 import { readCpuSeconds } from './processor.mjs';
-import { measureConsumerRestores, measureDrills, measureObjectRestores } from './parts.mjs';
+import { measureConsumerRestores, measureDrills, measureKeyRestores, measureObjectRestores } from './parts.mjs';
 import { benchRemoteChain } from './remoteChain.mjs';
 import { compareRepairs, measureKeyWrites } from './repairs.mjs';
 import { benchSalvage } from './salvage.mjs';
@@ -106,6 +106,7 @@ async function benchWorkload(workload, version, { runs, parallel }) {
     if (workload.existing !== undefined) await compareOutages(comparison, workload.existing);
     else if (workload.operations) await compareAccountRestores(comparison, workload.operations);
     else if (workload.exportsMessages) await measureMessageExport(comparison);
+    else if (workload.part === 'keys') await measureKeyRestores(comparison);
     else if (workload.part === 'objects') await measureObjectRestores(comparison);
     else if (workload.part === 'consumers') await measureConsumerRestores(comparison);
     else if (workload.drills) await measureDrills(comparison, program);

@@ -2,9 +2,30 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { startRun } from './comparisons.mjs';
-import { forEachConcurrently, listNames, removeStreams } from './streams.mjs';
+import { appendMessages, forEachConcurrently, listNames, removeStreams } from './streams.mjs';
 
 /** @typedef {import('./comparisons.mjs').Comparison} Comparison */
+
+/**
+ * Times the return of overwritten keys.
+ * @param {Comparison} comparison
+ */
+export async function measureKeyRestores(comparison) {
+  const { workload, runs, nc, url, folder, tool, measure } = comparison;
+  const jsm = await nc.jetstreamManager({ timeout: 60_000 });
+  const [stream = ''] = listNames(workload);
+  const readLastSeq = async () => (await jsm.streams.info(stream)).state.last_seq;
+  await tool.backup(url, join(folder, tool.name));
+  for (let run = 1; run <= runs; run++) {
+    startRun(comparison, run);
+    await appendMessages(nc, { ...workload, messageSize: workload.messageSize + 1 });
+    const lastSeq = await readLastSeq();
+    await measure('restore --key', tool, () =>
+      tool.restore(url, join(folder, tool.name), '--stream', stream, '--key', '*'),
+    );
+    if ((await readLastSeq()) !== lastSeq + workload.messages) throw new Error('not every key returned');
+  }
+}
 
 /**
  * Times the return of overwritten objects, and the repair of their recreated bucket.

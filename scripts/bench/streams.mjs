@@ -81,7 +81,7 @@ export async function appendMessages(nc, workload) {
         workload.hasHeader ? { headers: createHeaders(messageIndex) } : undefined,
       );
       if (messageIndex % messagesPerBatch === messagesPerBatch - 1 || messageIndex === messages - 1)
-        await waitForMessageCount(jsm, name, firstSeq + messageIndex);
+        await waitForSequence(jsm, name, firstSeq + messageIndex);
     }
     const { state } = await jsm.streams.info(name);
     bytes += state.bytes;
@@ -172,15 +172,15 @@ async function publishFirstMessage(nc, subject, body) {
 }
 
 /**
- * Waits until the stream holds `count` messages. Polling is faster than waiting for an acknowledgment of each message.
+ * Waits until the stream has reached a sequence. Polling is faster than waiting for an acknowledgment of each message.
  * @param {import('nats').JetStreamManager} jsm
  * @param {string} name
- * @param {number} count
+ * @param {number} seq
  */
-async function waitForMessageCount(jsm, name, count) {
+async function waitForSequence(jsm, name, seq) {
   for (;;) {
     const { state } = await jsm.streams.info(name);
-    if (state.messages >= count) return;
+    if (state.last_seq >= seq) return;
     await new Promise((resolve) => setTimeout(resolve, 2));
   }
 }

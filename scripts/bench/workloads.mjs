@@ -24,7 +24,7 @@
  * @property {number} [growth] If set, time increments. Before each, the streams grow by this fraction of their size.
  * @property {'replace' | 'merge'} [existing] If set, time the outage of a publisher during a restore in this mode.
  * @property {'streams' | 'keys'} [repairs] If set, time the repair of recreated streams, or of a bucket's lost keys.
- * @property {'objects' | 'consumers'} [part] If set, time the return of these parts of a stream. An object takes the place of a message.
+ * @property {'keys' | 'objects' | 'consumers'} [part] If set, time the return of these parts of a stream. An object takes the place of a message.
  * @property {boolean} [drills] Whether to time only a drill.
  * @property {boolean} [uploads] Whether to time only an encrypted backup to object storage.
  * @property {'folder' | 'bucket'} [history] If set, time the commands on a location of this kind with 1,000 sets.
@@ -467,6 +467,18 @@ export const workloads = [
     cluster: false,
     inQuick: false,
     repairs: 'keys',
+  },
+  {
+    id: 'keys',
+    title: '30,000 overwritten keys that are written back into their bucket, loopback',
+    streams: 1,
+    messages: 30_000,
+    messageSize: 45,
+    isBucket: true,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+    part: 'keys',
   },
   {
     id: 'objects-far',

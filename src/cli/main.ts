@@ -20,7 +20,7 @@ async function main(args: string[]): Promise<number> {
     process.stderr.write(`Node.js ${process.versions.node} is too old. Install Node.js 20.18 or later.\n`);
     return failedExitCode;
   }
-  const threads = prepareProcess(args[0]);
+  const threads = prepareProcess(args);
   return await (await import('./runCommandLine.js')).runCommandLine(args, threads);
 }
 

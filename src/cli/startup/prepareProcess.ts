@@ -13,12 +13,14 @@ const heapCheckIntervalMs = 100;
  * command that transfers or verifies archives, starts the first thread, which then loads its code while this thread loads
  * the engine.
  */
-export function prepareProcess(command: string | undefined): WorkerThreads {
+export function prepareProcess([command, ...args]: readonly string[]): WorkerThreads {
   // A thread inherits these settings only if they are made before it starts.
   provideHomeVariable();
   enableCompileCache();
   setUserTerms({ options: flagsByOption });
   const threads = new WorkerThreads(workerFile);
+  // Keys need a thread with a large young generation, which `limitHeapGrowth` would keep from growing.
+  if (args.some((each) => /^--key(=|$)/.test(each))) return threads;
   if ((command === 'backup' || command === 'restore' || command === 'verify') && !needsRelaunch())
     threads.prepare(command);
   if (command === 'repair' && !needsRelaunch()) threads.prepare('restore');

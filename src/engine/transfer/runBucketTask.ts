@@ -4,6 +4,7 @@ import { connectOrShare } from '../nats/connection/connectOrShare';
 import { ArchivedBucket } from './entries/archivedBucket';
 import { compareBucket } from './entries/compareBucket';
 import { listEntries } from './entries/listEntries';
+import { matchEntries } from './entries/matchEntries';
 import { listRevisions, readEntry } from './entries/readEntry';
 import { planBucketMerge } from './entries/restore/planBucketMerge';
 import { planEntries } from './entries/restore/planEntries';
@@ -26,6 +27,8 @@ export async function runBucketTask(task: Task, context: TaskContext): Promise<T
       return { ...(await listEntries(source, task.query)), ...(isInexact && { mayHaveRemoved: true as const }) };
     });
   }
+  if (task.kind === 'matchEntries')
+    return await matchEntries(await openBackedUpBucket(bucket, task.from, context), task.pattern);
   if (task.kind === 'readEntry') return await withSource(task, context, (source) => readEntry(source, task, context));
   if (task.kind === 'listRevisions')
     return await withSource(task, context, (source) => listRevisions(source, task.name));

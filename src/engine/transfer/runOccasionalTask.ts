@@ -73,6 +73,7 @@ export async function runOccasionalTask(
     case 'proveKey':
       return await runKeyTask(task);
     case 'listEntries':
+    case 'matchEntries':
     case 'readEntry':
     case 'listRevisions':
     case 'compareBucket':

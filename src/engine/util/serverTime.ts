@@ -1,7 +1,8 @@
 /** Allowance for the difference between the clocks of servers and of the machines that take backups. */
 export const clockSkewMs = 60_000;
 
-const rfc3339Pattern = /^\d{4}-\d\d-\d\dT([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
+const rfc3339Pattern =
+  /^\d{4}-(0[1-9]|1[0-2])-(0[1-9]|[12]\d|3[01])T([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
 /**
  * Character codes of the time that is being formatted. An export formats one for each message, and `toISOString` or
  * joining the parts takes several times as long.
@@ -10,9 +11,9 @@ const timeCharacters = [...Buffer.from('0000-00-00T00:00:00.000000000Z')];
 
 /** Checks whether a server can parse the text as a timestamp: RFC 3339 with a valid calendar date. */
 export function isServerTime(text: string): boolean {
-  const day = text.slice(0, 10);
-  const startOfDay = new Date(`${day}T00:00:00Z`);
-  return rfc3339Pattern.test(text) && !Number.isNaN(startOfDay.getTime()) && startOfDay.toISOString().startsWith(day);
+  if (!rfc3339Pattern.test(text)) return false;
+  // A day that the month lacks becomes a day of the next month.
+  return new Date(text.slice(0, 10)).getUTCDate() === Number(text.slice(8, 10));
 }
 
 /**
@@ -23,6 +24,12 @@ export function isServerTime(text: string): boolean {
 export function parseTimeToNanoseconds(time: string): bigint {
   const [fraction = ''] = /\.\d+/.exec(time) ?? [];
   return BigInt(Date.parse(time.replace(fraction, ''))) * 1_000_000n + BigInt(fraction.slice(1, 10).padEnd(9, '0'));
+}
+
+/** Returns an RFC 3339 timestamp as {@link formatNanosecondTime} does, so that equal times are equal strings. */
+export function normalizeTime(time: string): string {
+  const isNormalized = time.length === timeCharacters.length && time.endsWith('Z');
+  return isNormalized ? time : formatNanosecondTime(parseTimeToNanoseconds(time));
 }
 
 /** Formats nanoseconds since the Unix epoch as RFC 3339 with nine fractional digits. */

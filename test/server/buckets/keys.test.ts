@@ -94,6 +94,25 @@ function defineTests(url: () => string, replicas: number): void {
     assert.deepEqual((await nats('kv', 'history', bucket.name, 'same')).match(/PUT/g), ['PUT']);
   });
 
+  it('saves and overwrites only the keys that are unchanged since the plan', async () => {
+    const { bucket, put } = await createBucket({ a: 'good', b: 'good', c: 'good', d: 'good' });
+    const source = await backUp(bucket);
+    for (const key of ['d', 'c', 'b', 'a']) await put(key, 'bad');
+    const planned = await plan(source, bucket, ['a', 'b', 'c', 'd']);
+    await put('d', 'newest');
+    await withClient(url(), (_, jsm) => jsm.streams.purge(`KV_${bucket.name}`, { filter: `$KV.${bucket.name}.b` }));
+    const { entries, savedIn = '' } = await restore(planned);
+    assert.deepEqual(
+      entries.map(({ outcome, error }) => error?.code ?? outcome),
+      ['restored', 'changedMeanwhile', 'restored', 'changedMeanwhile'],
+    );
+    assert.deepEqual(
+      (await list({ source: savedIn, bucket })).entries.map(({ name }) => name),
+      ['a', 'c'],
+    );
+    assert.equal(await getKey(bucket, 'd'), 'newest');
+  });
+
   it('restores an earlier revision only over the revision that the user saw', async () => {
     const { bucket, put } = await createBucket({ a: 'first' });
     await put('a', 'second');

@@ -47,7 +47,8 @@ const defaultMaxDifferences = 10_000;
  * a connection error, or `notSupported` with the option `force` if a reply could close a leaf node connection.
  */
 export class BucketClient {
-  private readonly workers = new IdleWorkerPool();
+  /** A large young generation would keep the chunks of an object in memory for longer. */
+  private readonly workers = { kv: new IdleWorkerPool('large'), object: new IdleWorkerPool('small') };
   private readonly revisions = new RevisionCache();
 
   /** Lists one page of keys or objects. */
@@ -145,23 +146,24 @@ export class BucketClient {
     return this.start(plan.request, ctx, (run) => runEntryRestore(plan, options, run));
   }
 
-  /** Stops the worker. The next operation starts a new one. */
+  /** Stops the workers. The next operation starts a new one. */
   async dispose(): Promise<void> {
-    await this.workers.dispose();
+    await Promise.all(Object.values(this.workers).map((each) => each.dispose()));
   }
 
   private async start<Result>(
-    { source }: { bucket: Bucket; source?: string | undefined },
+    { bucket, source }: { bucket: Bucket; source?: string | undefined },
     ctx: OperationContext,
     body: (run: BucketRun) => Promise<Result>,
   ): Promise<Result> {
+    const workers = this.workers[bucket.kind];
     const runTask: BucketRun['runTask'] = (task, write) => {
       const meter = new RunMeter('read', [[task.stream, 0]]);
       const report = (progress: TransferProgress) => reportProgress(ctx, meter.report(progress));
-      return this.workers.use(ctx, (pool) => pool.run(task, report, ctx.signal, undefined, write));
+      return workers.use(ctx, (pool) => pool.run(task, report, ctx.signal, undefined, write));
     };
-    const run = () => body({ ...ctx, runTask, open: (path) => this.workers.open(path) });
-    return await (source === undefined ? run() : this.workers.open(source).use(run));
+    const run = () => body({ ...ctx, runTask, open: (path) => workers.open(path) });
+    return await (source === undefined ? run() : workers.open(source).use(run));
   }
 }
 

@@ -1,4 +1,5 @@
 import { WorkerPool, type Runtime } from '../../transfer/threads/workerPool';
+import type { YoungGeneration } from '../../util/startThread';
 import { openBackup, type OpenedBackup } from '../source/openBackup';
 
 /** Idle time after the last use before the workers are stopped and their indexes are discarded. */
@@ -12,12 +13,14 @@ export class IdleWorkerPool {
   private readonly backups = new Map<string, OpenedBackup>();
   private idleTimer: NodeJS.Timeout | undefined;
 
+  constructor(private readonly youngGeneration?: YoungGeneration) {}
+
   /** Runs `body` with the pool. Every use must pass the same runtime. */
   async use<T>(runtime: Runtime, body: (pool: WorkerPool) => Promise<T>): Promise<T> {
     clearTimeout(this.idleTimer);
     this.users += 1;
     try {
-      return await body((this.pool ??= new WorkerPool(runtime)));
+      return await body((this.pool ??= new WorkerPool(runtime, this.youngGeneration)));
     } finally {
       this.users -= 1;
       if (this.users === 0) this.idleTimer = setTimeout(() => void this.dispose(), idleTimeoutMs).unref();

@@ -9,7 +9,7 @@ import { connectServer } from '../../nats/connection/connect';
 import { bucketOf, entryNounOf } from '../../util/bucketNames';
 import { ArchivedBucket, type OpenArchive } from '../entries/archivedBucket';
 import { findObjectProblem } from '../entries/readObject';
-import { readRevisions, toRevision, type Revision } from '../entries/revisions';
+import { readRevisions, toHashedRevision, type HashedRevision } from '../entries/revisions';
 import { ServerBucket } from '../entries/serverBucket';
 import { trackProgress, type TaskContext } from '../entries/taskContext';
 import type { BucketReading, DrillTask, DrillTaskResult } from '../threads/drillTask';
@@ -43,6 +43,9 @@ export async function runDrillTask(task: DrillTask<VerifyTask>, context: TaskCon
   }
 }
 
+/** Maximum number of messages that are pulled together. Each batch costs a round trip, but a larger one outlives the young generation. */
+const batchLength = 1024;
+
 async function* readWithProgress(
   { index, bytes, size }: OpenArchive,
   stream: string,
@@ -55,11 +58,7 @@ async function* readWithProgress(
       advance(chunk.length);
     }
   }
-  // Each batch costs a round trip to the server.
-  yield* readMessages(index, { canSeek: bytes.canSeek, read }, index.sections, {
-    inPlace: true,
-    batchLength: Infinity,
-  });
+  yield* readMessages(index, { canSeek: bytes.canSeek, read }, index.sections, { inPlace: true, batchLength });
 }
 
 /** Number of entries that are requested together. */
@@ -81,12 +80,12 @@ async function readBucket(
 ): Promise<BucketReading> {
   const result: BucketReading = { entries: 0, differences: [], damagedObjects: [] };
   let differing = 0;
-  const addDifference = ({ entry }: Revision, expected: string, actual: string) => {
+  const addDifference = ({ entry }: HashedRevision, expected: string, actual: string) => {
     const what = `the ${entryNounOf(backup.bucket)} with revision ${entry.revision}`;
     if (++differing > removedMessages && result.differences.length < maxDifferences)
       result.differences.push({ kind: 'content', what, expected, actual });
   };
-  const check = async (saved: Revision, live: Revision | undefined) => {
+  const check = async (saved: HashedRevision, live: HashedRevision | undefined) => {
     const { entry, object } = saved;
     if (live?.entry.revision !== entry.revision || live.bodySha256 !== saved.bodySha256)
       return addDifference(saved, 'the latest revision', live ? `revision ${live.entry.revision}` : 'missing');
@@ -101,7 +100,7 @@ async function readBucket(
     if (damage !== undefined && result.damagedObjects.length < maxDifferences)
       result.damagedObjects.push(`${JSON.stringify(entry.name)}: ${damage}`);
   };
-  const batch: Revision[] = [];
+  const batch: HashedRevision[] = [];
   const checkBatch = async () => {
     const requests = batch.map(({ id }) => ({ id }));
     const live = await readRevisions(server, requests);
@@ -113,7 +112,7 @@ async function readBucket(
   const selectSample = () =>
     Array.from({ length: sampleSize }, (_, at) => ({ id: ids[Math.floor((at * ids.length) / sampleSize)]! }));
   for await (const message of isSampled ? backup.readEntries(selectSample()) : backup.readLatest(() => true))
-    if (batch.push(toRevision(backup, message)) === batchSize) await checkBatch();
+    if (batch.push(toHashedRevision(backup, message)) === batchSize) await checkBatch();
   await checkBatch();
   return result;
 }

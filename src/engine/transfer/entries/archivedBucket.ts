@@ -5,6 +5,7 @@ import { hashTokens } from '../../archive/messages/subjectBloomFilter';
 import type { Bucket } from '../../model';
 import type { RawMessage } from '../../nats/messages/storedMessages';
 import { countLeading } from '../../util/countLeading';
+import { groupBy } from '../../util/groupBy';
 import { formatNanosecondTime } from '../../util/serverTime';
 import { createSubjectMatcher } from '../../util/subjectFilter';
 import { BucketSubjects } from './bucketSubjects';
@@ -46,15 +47,12 @@ export class ArchivedBucket implements BucketSource {
   }
 
   async *readEntries(requests: readonly MessageRequest[]): AsyncGenerator<RawMessage, void> {
-    const subjectsBySequence = new Map<bigint, string[]>();
-    for (const { id, seq = this.table.findLatestSequence(id) } of requests) {
-      if (seq === undefined) continue;
-      subjectsBySequence.set(seq, [...(subjectsBySequence.get(seq) ?? []), this.subjects.subjectOf(id)]);
-    }
-    const sections = findSectionsWithSequences(this.archive.index, BigUint64Array.from(subjectsBySequence.keys()));
+    const bySequence = groupBy(requests, ({ id, seq }) => seq ?? this.table.findLatestSequence(id));
+    const sequences = BigUint64Array.from([...bySequence.keys()].filter((seq) => seq !== undefined));
     yield* this.readMatches(
-      sections,
-      (record) => subjectsBySequence.get(record.seq)?.includes(subjectOf(record)) === true,
+      findSectionsWithSequences(this.archive.index, sequences),
+      (record) =>
+        bySequence.get(record.seq)?.some(({ id }) => this.subjects.subjectOf(id) === subjectOf(record)) === true,
     );
   }
 
@@ -91,8 +89,8 @@ export class ArchivedBucket implements BucketSource {
   }
 }
 
-function subjectOf(record: MessageRecord): string {
-  return record.subject.toString();
+function subjectOf({ bytes, subjectAt, subjectSize }: MessageRecord): string {
+  return bytes.toString('utf8', subjectAt, subjectAt + subjectSize);
 }
 
 function findSectionsWithSequences({ sections }: MessageIndex, sequences: BigUint64Array): Section[] {
@@ -124,16 +122,16 @@ class EntryTable {
     const latest = new Map<string, bigint>();
     let subjects: BucketSubjects | undefined;
     await readSections(index, bytes, findSectionsWithSubject(index, filter), (record) => {
-      const subjectBytes = record.subject;
-      const subject = subjectBytes.toString();
-      if (subjects !== own && subject.startsWith(own.entryPrefix)) {
-        subjects = own;
-        latest.clear();
+      if (subjects !== own) {
+        const subject = subjectOf(record);
+        if (subject.startsWith(own.entryPrefix)) {
+          subjects = own;
+          latest.clear();
+        }
+        subjects ??= isEntry(subject) ? BucketSubjects.fromSubject(bucket.kind, subject) : undefined;
       }
-      subjects ??= isEntry(subject) ? BucketSubjects.fromSubject(bucket.kind, subject) : undefined;
-      if (subjects === undefined || !subject.startsWith(subjects.entryPrefix)) return;
-      // Decode the ID separately, because a slice of a string keeps the whole string in memory.
-      latest.set(subjectBytes.toString('utf8', Buffer.byteLength(subjects.entryPrefix)), record.seq);
+      const id = subjects?.readId(record);
+      if (id !== undefined) latest.set(id, record.seq);
     });
     const ids = [...latest.keys()].sort();
     const sequences = BigUint64Array.from(ids, (id) => latest.get(id) ?? 0n);

@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import type { MessageRecord } from '../../archive/messages/messageSource';
 import type { Bucket } from '../../model';
 import { subjectPrefixOf } from '../../util/bucketNames';
 
@@ -9,10 +10,12 @@ import { subjectPrefixOf } from '../../util/bucketNames';
 export class BucketSubjects {
   /** Start of the subjects of values, or of object metadata. */
   readonly entryPrefix: string;
+  private readonly entryPrefixBytes: Buffer;
 
   /** @param bucket The bucket that the subjects name. For a mirror, this is the origin. */
   constructor(readonly bucket: Bucket) {
     this.entryPrefix = `${subjectPrefixOf(bucket)}${bucket.kind === 'kv' ? '' : 'M.'}`;
+    this.entryPrefixBytes = Buffer.from(this.entryPrefix);
   }
 
   /** Returns a filter for the entries of every bucket of a kind. */
@@ -31,6 +34,14 @@ export class BucketSubjects {
 
   idOfSubject(subject: string): string {
     return subject.slice(this.entryPrefix.length);
+  }
+
+  /** Returns the ID of an entry's message, or undefined for another message. It decodes only the ID, which can then be kept alone. */
+  readId({ bytes, subjectAt, subjectSize }: MessageRecord): string | undefined {
+    const prefix = this.entryPrefixBytes;
+    if (subjectSize < prefix.length) return undefined;
+    for (let at = 0; at < prefix.length; at++) if (bytes[subjectAt + at] !== prefix[at]) return undefined;
+    return bytes.toString('utf8', subjectAt + prefix.length, subjectAt + subjectSize);
   }
 
   /** Returns the IDs that an entry with this name can have, the usual one first. Other names can have some of them too. */

@@ -6,7 +6,7 @@ import { inParallel } from '../../util/async/inParallel';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
 import type { ArchivedBucket } from './archivedBucket';
 import { createEntryFilter } from './entryFilter';
-import { haveSameContent, readRevisions, toRevision, type Revision } from './revisions';
+import { haveSameContent, readRevisions, toHashedRevision, type HashedRevision } from './revisions';
 import type { ServerBucket } from './serverBucket';
 import { trackProgress, type TaskContext } from './taskContext';
 
@@ -37,7 +37,7 @@ export async function compareBucket(
   const tally = new DifferenceTally(limit);
   const advance = trackProgress(context, server.info.config.name, 'compare', backup.archive.size);
   const bytesPerEntry = backup.archive.size / (table.ids.filter(acceptsId).length + addedIds.size);
-  const batch: { id: string; saved?: Revision }[] = [];
+  const batch: { id: string; saved?: HashedRevision }[] = [];
   const compareBatch = async () => {
     const requests = batch.filter(({ id }) => !isUntouched(id));
     const live = await readRevisions(server, requests);
@@ -47,7 +47,7 @@ export async function compareBucket(
     }
   };
   for await (const message of backup.readLatest(acceptsId)) {
-    const saved = toRevision(backup, message);
+    const saved = toHashedRevision(backup, message);
     if (batch.push({ id: saved.id, saved }) === batchSize) await compareBatch();
   }
   for (const id of addedIds) if (batch.push({ id }) === batchSize) await compareBatch();
@@ -62,7 +62,7 @@ class DifferenceTally {
 
   constructor(private readonly limit: number) {}
 
-  add(saved: Revision | undefined, live: Revision | undefined): void {
+  add(saved: HashedRevision | undefined, live: HashedRevision | undefined): void {
     const change = classifyChange(saved, live);
     const name = (saved ?? live)?.entry.name;
     if (change === undefined || name === undefined) return;
@@ -85,8 +85,8 @@ class DifferenceTally {
 
 /** Returns undefined if the entry is present on neither side. */
 function classifyChange(
-  saved: Revision | undefined,
-  live: Revision | undefined,
+  saved: HashedRevision | undefined,
+  live: HashedRevision | undefined,
 ): EntryDifference['change'] | 'unchanged' | undefined {
   if (saved?.entry.state !== 'present') return live?.entry.state === 'present' ? 'added' : undefined;
   if (live?.entry.state !== 'present') return 'deleted';

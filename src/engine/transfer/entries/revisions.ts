@@ -7,7 +7,7 @@ import type { RawMessage } from '../../nats/messages/storedMessages';
 import type { BucketEntry, EntrySelector, EntryState } from '../../results/bucketResults';
 import { entryNounOf } from '../../util/bucketNames';
 import { readMessageHeaders } from '../../util/messageHeaders';
-import { formatNanosecondTime, parseTimeToNanoseconds } from '../../util/serverTime';
+import { normalizeTime } from '../../util/serverTime';
 import type { BucketSubjects } from './bucketSubjects';
 
 /** An entry's message to read. See {@link BucketSubjects} for IDs. */
@@ -53,11 +53,18 @@ export interface Revision {
   id: string;
   entry: BucketEntry;
   headers: [name: string, value: string][];
-  /** Hash of the message's body: a key's value, or an object's metadata. */
-  bodySha256: string;
   /** Undefined for a key, and for an object with invalid metadata. */
   object?: ObjectMetadata;
 }
+
+/** A revision whose content can be compared. */
+export interface HashedRevision extends Revision {
+  /** Hash of the message's body: a key's value, or an object's metadata. */
+  bodySha256: string;
+}
+
+/** The part of a revision on a server that is needed to save and overwrite it. */
+export type LiveRevision = Pick<Revision, 'entry' | 'object'>;
 
 const statesByOperation = new Map<string, EntryState>([
   ['DEL', 'deleted'],
@@ -77,20 +84,30 @@ export function toRevision({ bucket, subjects }: BucketSource, message: RawMessa
   const name = hasRecordedName ? metadata.name : subjects.nameOf(id);
   const headers = readMessageHeaders(message.headers);
   const state = stateOf(headers);
-  // Servers omit trailing zeros, so equal times need the same format to be equal strings.
-  const time = formatNanosecondTime(parseTimeToNanoseconds(message.time));
-  const entry = { name, revision: message.seq, time, state, size: 0 };
-  const revision = { id, entry, headers, bodySha256: sha256Of(message.body) };
-  if (state !== 'present') return revision;
-  if (metadata === undefined) return { ...revision, entry: { ...entry, size: message.body.length } };
+  const size = state === 'present' && metadata === undefined ? message.body.length : 0;
+  // Servers omit the trailing zeros of a time.
+  const entry = { name, revision: message.seq, time: normalizeTime(message.time), state, size };
+  const revision = { id, entry, headers };
+  if (state !== 'present' || metadata === undefined) return revision;
   const isNamed = hasRecordedName || name !== id;
   const object = isNamed || typeof metadata === 'string' ? metadata : 'its subject is not an encoded name';
   if (typeof object === 'string') return { ...revision, entry: { ...entry, problem: object } };
   if (object.isDeleted) return { ...revision, object, entry: { ...entry, state: 'deleted' } };
-  const { size, digest } = object;
+  const { digest } = object;
   // In a mirror or a renamed bucket, a link within the bucket still has the original bucket's name.
   const link = object.link?.bucket === subjects.bucket.name ? { ...object.link, bucket: bucket.name } : object.link;
-  return { ...revision, object, entry: { ...entry, size, ...(digest && { digest }), ...(link && { link }) } };
+  const content = { size: object.size, ...(digest && { digest }), ...(link && { link }) };
+  return { ...revision, object, entry: { ...entry, ...content } };
+}
+
+/** Works like {@link toRevision}, and also hashes the body. */
+export function toHashedRevision(source: BucketSource, message: RawMessage): HashedRevision {
+  return Object.assign(toRevision(source, message), { bodySha256: sha256Of(message.body) });
+}
+
+/** Returns whether two entries are the same message of a stream, or both absent. */
+export function isSameRevision(one: BucketEntry | undefined, other: BucketEntry | undefined): boolean {
+  return one?.revision === other?.revision && one?.time === other?.time;
 }
 
 export function headerOf({ headers }: Pick<Revision, 'headers'>, header: string): string | undefined {
@@ -109,10 +126,10 @@ export function writeTimeOf(revision: Revision): string {
 export async function readRevisions(
   source: BucketSource,
   requests: readonly MessageRequest[],
-): Promise<Map<string, Revision>> {
-  const revisions = new Map<string, Revision>();
+): Promise<Map<string, HashedRevision>> {
+  const revisions = new Map<string, HashedRevision>();
   for await (const message of source.readEntries(requests)) {
-    const revision = toRevision(source, message);
+    const revision = toHashedRevision(source, message);
     revisions.set(revision.id, revision);
   }
   return revisions;
@@ -140,7 +157,7 @@ export async function findIds(
 }
 
 /** Returns whether two revisions are both present and have the same content. Object chunks are not read. */
-export function haveSameContent(one: Revision, other: Revision): boolean {
+export function haveSameContent(one: HashedRevision, other: HashedRevision): boolean {
   if (one.entry.state !== 'present' || other.entry.state !== 'present') return false;
   if (one.object === undefined || other.object === undefined) return one.bodySha256 === other.bodySha256;
   return isDeepStrictEqual(contentOf(one.object, one.entry), contentOf(other.object, other.entry));

@@ -28,6 +28,8 @@ export interface BucketArchive<Verification> {
 /** The operations on a bucket, each with its inputs. */
 type BucketAction<Verification> =
   | { kind: 'listEntries'; from: BucketServer | BucketArchive<Verification>; query: EntryQuery }
+  /** Finds the entries whose names match a pattern, in which `*` matches any text. */
+  | { kind: 'matchEntries'; from: BucketArchive<Verification>; pattern: string }
   /** Reads a value into the file at `path`, or else into the task's output. A link is returned without content. */
   | {
       kind: 'readEntry';
@@ -74,6 +76,8 @@ export type BucketTask<Verification> = { stream: string; bucket: Bucket } & Buck
 
 export interface BucketResultsByKind {
   listEntries: EntryPage;
+  /** The matches that have a value, and those of which the backup has only the deletion. Both are sorted by name. */
+  matchEntries: { presentNames: string[]; deleted: BucketEntry[] };
   readEntry: BucketEntry;
   listRevisions: BucketEntry[];
   compareBucket: BucketComparison;

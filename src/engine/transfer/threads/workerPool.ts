@@ -12,7 +12,7 @@ import type { TransferProgress } from '../../progress';
 import { neverAborted, onAbort, settledWithin } from '../../util/async/abort';
 import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import { Semaphore } from '../../util/async/semaphore';
-import { startThread } from '../../util/startThread';
+import { startThread, type YoungGeneration } from '../../util/startThread';
 import type { TransferResult, TransferTask } from './transferTasks';
 import { settingsOf, settingsOfMessage, type FromWorkerMessage, type ToWorkerMessage } from './workerProtocol';
 import type { WorkerThreads } from './workerThreads';
@@ -49,6 +49,7 @@ export type WriteOutput = (bytes: Uint8Array) => Promise<void>;
 const indexedReadKinds: readonly TransferTask['kind'][] = [
   'messages',
   'listEntries',
+  'matchEntries',
   'readEntry',
   'listRevisions',
   'compareBucket',
@@ -96,7 +97,10 @@ export class WorkerPool {
   /** Callbacks of the tasks that wait for a worker with a connection. */
   private readonly waiters: (() => void)[] = [];
 
-  constructor(private readonly runtime: Runtime) {}
+  constructor(
+    private readonly runtime: Runtime,
+    private readonly youngGeneration: YoungGeneration = 'small',
+  ) {}
 
   /** Runs `body` with a runtime whose operations all use this pool. Starting a thread costs more than transferring a small stream. */
   async share<R extends Runtime, T>(runtime: R, body: (shared: R) => Promise<T>): Promise<T> {
@@ -197,7 +201,7 @@ export class WorkerPool {
   }
 
   private spawn(): TransferWorker {
-    const worker = new TransferWorker(this.runtime);
+    const worker = new TransferWorker(this.runtime, this.youngGeneration);
     this.workers.add(worker);
     return worker;
   }
@@ -236,10 +240,13 @@ class TransferWorker {
    */
   private isSpare: boolean;
 
-  constructor(private readonly runtime: Runtime) {
-    const spare = runtime.threads.takeSpare();
+  constructor(
+    private readonly runtime: Runtime,
+    youngGeneration: YoungGeneration,
+  ) {
+    const spare = youngGeneration === 'small' ? runtime.threads.takeSpare() : undefined;
     this.isSpare = spare !== undefined;
-    this.worker = spare ?? startThread(runtime.threads.file);
+    this.worker = spare ?? startThread(runtime.threads.file, 'transfer', youngGeneration);
     this.worker.on('message', (message: FromWorkerMessage) => this.handleMessage(message));
     this.worker.on('error', (cause) => this.failPendingTasks(() => workerFailedError(cause)));
     this.worker.on('exit', () =>
@@ -416,6 +423,7 @@ const taskDescriptions = {
   messages: 'reading of stream',
   messageLines: 'export of the messages of stream',
   listEntries: 'reading of stream',
+  matchEntries: 'reading of stream',
   readEntry: 'reading of stream',
   listRevisions: 'reading of stream',
   compareBucket: 'comparison of stream',

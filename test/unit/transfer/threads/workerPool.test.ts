@@ -124,6 +124,17 @@ describe('WorkerPool', () => {
     assert.equal(workers.length, 2);
   });
 
+  it('starts its own thread if it needs a large young generation @full', async () => {
+    runtime.threads.prepare('verify');
+    pool = new WorkerPool(runtime, 'large');
+    await pool.run(createSmallTask('a', 1), noop);
+    assert.deepEqual(
+      workers.map(({ resourceLimits }) => resourceLimits?.maxYoungGenerationSizeMb),
+      [6, 48],
+    );
+    await runtime.threads.takeSpare()?.terminate();
+  });
+
   it('keeps the spare thread for the next run if the thread has only run verifications @full', async () => {
     runtime.threads.prepare('restore');
     await pool.run(createSmallTask('a', 1), noop);

@@ -3,7 +3,7 @@ import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import { measureMessage, type Headers } from '../../../nats/messages/publishToStream';
 import { stringifyJson } from '../../../util/json/losslessJson';
-import { describeEntry, type Revision } from '../revisions';
+import { describeEntry, type LiveRevision, type Revision } from '../revisions';
 import { buildEntryHeaders, type WritableBucket } from './writableBucket';
 
 /** Upper bound in bytes for the fields that a restore adds to an object's metadata, apart from the names. */
@@ -41,7 +41,7 @@ export function reserveCapacity(
   target: WritableBucket,
   used: Usage,
   saved: Revision,
-  live: Revision | undefined,
+  live: LiveRevision | undefined,
 ): Usage {
   const { config } = target.server.info;
   if (!canEvict(config)) return used;
@@ -65,7 +65,7 @@ export function reserveCapacity(
 export function measureEntry(
   { server }: WritableBucket,
   saved: Revision,
-  live: Revision | undefined,
+  live: LiveRevision | undefined,
   headers = buildEntryHeaders(saved, server.info.config, live?.entry.revision ?? 0n),
 ): number {
   const subjectBytes = Buffer.byteLength(server.subjects.subjectOf(saved.id));
@@ -76,7 +76,7 @@ export function measureEntry(
 export function measureWrite(
   target: WritableBucket,
   saved: Revision,
-  live: Revision | undefined,
+  live: LiveRevision | undefined,
   headers?: Headers,
 ): Usage {
   const { subjects, info, bucket } = target.server;

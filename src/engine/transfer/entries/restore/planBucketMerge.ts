@@ -8,7 +8,14 @@ import { entryNounOf } from '../../../util/bucketNames';
 import { parseTimeToNanoseconds } from '../../../util/serverTime';
 import type { BucketResultsByKind } from '../../threads/bucketTasks';
 import type { ArchivedBucket } from '../archivedBucket';
-import { haveSameContent, headerOf, readRevisions, toRevision, writeTimeOf, type Revision } from '../revisions';
+import {
+  haveSameContent,
+  headerOf,
+  readRevisions,
+  toHashedRevision,
+  writeTimeOf,
+  type HashedRevision,
+} from '../revisions';
 import type { TaskContext } from '../taskContext';
 import { planEntries } from './planEntries';
 import { ttlHeader, type WritableBucket } from './writableBucket';
@@ -45,13 +52,13 @@ export async function planBucketMerge(
   const undeleted = new Set<string>();
   /** The server's revision of each entry to check, by name. */
   const candidates = new Map<string, bigint | undefined>();
-  const known = { saved: new Map<string, Revision>(), live: new Map<string, Revision>() };
-  const addCandidate = (saved: Revision, live: Revision | undefined) => {
+  const known = { saved: new Map<string, HashedRevision>(), live: new Map<string, HashedRevision>() };
+  const addCandidate = (saved: HashedRevision, live: HashedRevision | undefined) => {
     candidates.set(saved.entry.name, live?.entry.revision);
     known.saved.set(saved.id, saved);
     if (live !== undefined) known.live.set(saved.id, live);
   };
-  const classify = (saved: Revision, live: Revision | undefined) => {
+  const classify = (saved: HashedRevision, live: HashedRevision | undefined) => {
     const isSame = live !== undefined && haveSameContent(saved, live);
     if (saved.entry.state !== 'present') {
       if (live?.entry.state === 'present' && writeTimeOf(live) < writeTimeOf(saved) && isSelected(saved))
@@ -66,7 +73,7 @@ export async function planBucketMerge(
       else omitted.filtered++;
     }
   };
-  const batch: Revision[] = [];
+  const batch: HashedRevision[] = [];
   const classifyBatch = async () => {
     const live = await readRevisions(
       server,
@@ -75,7 +82,7 @@ export async function planBucketMerge(
     for (const saved of batch.splice(0)) classify(saved, live.get(saved.id));
   };
   for await (const message of backup.readLatest(() => true)) {
-    if (batch.push(toRevision(backup, message)) === batchSize) await classifyBatch();
+    if (batch.push(toHashedRevision(backup, message)) === batchSize) await classifyBatch();
   }
   await classifyBatch();
   const plan = await planEntries(
@@ -106,7 +113,10 @@ export async function planBucketMerge(
   return { entries, warnings: plan.warnings, report };
 }
 
-function createRevisionFilter({ subjects }: ArchivedBucket, filter: MessageFilter): (revision: Revision) => boolean {
+function createRevisionFilter(
+  { subjects }: ArchivedBucket,
+  filter: MessageFilter,
+): (revision: HashedRevision) => boolean {
   const matches = createMessageFilter(filter);
   const empty = new Uint8Array();
   return ({ id, entry: { revision: seq, time } }) => {
@@ -118,7 +128,7 @@ function createRevisionFilter({ subjects }: ArchivedBucket, filter: MessageFilte
 }
 
 /** Returns whether an entry has outlived its TTL. Writing it again would bring back an expired lock or session. */
-function hasExpired({ entry, headers }: Revision, config: StreamConfig): boolean {
+function hasExpired({ entry, headers }: HashedRevision, config: StreamConfig): boolean {
   const ttl = headerOf({ headers }, ttlHeader);
   return (Date.now() - Date.parse(entry.time)) * 1e6 >= lifetimeOf(config, ttl);
 }

@@ -7,7 +7,14 @@ import type { BucketResultsByKind } from '../../threads/bucketTasks';
 import { forEachObject } from '../objectLimits';
 import { findUnusableRevisionError } from '../readEntry';
 import { findObjectProblem, ObjectDamagedError } from '../readObject';
-import { describeEntry, findIds, haveSameContent, readRevisions, type BucketSource, type Revision } from '../revisions';
+import {
+  describeEntry,
+  findIds,
+  haveSameContent,
+  readRevisions,
+  type BucketSource,
+  type HashedRevision,
+} from '../revisions';
 import type { ServerBucket } from '../serverBucket';
 import { trackProgress, type TaskContext } from '../taskContext';
 import { canEvict, reserveCapacity, type Usage } from './bucketCapacity';
@@ -25,7 +32,7 @@ export async function planEntries(
   target: WritableBucket,
   requested: readonly RequestedEntry[],
   context: TaskContext,
-  known?: Record<'saved' | 'live', Map<string, Revision>>,
+  known?: Record<'saved' | 'live', Map<string, HashedRevision>>,
 ): Promise<BucketResultsByKind['planEntries']> {
   const { server } = target;
   const idOf = await findIds(backup, requested);
@@ -80,7 +87,7 @@ export async function planEntries(
     ? inParallel(requested, 1, planEntry)
     : forEachObject(requested, sizeOf, planEntry));
   const written = entries.filter(({ action }) => action === 'create' || action === 'overwrite');
-  const writtenIn = (revisions: Map<string, Revision>) =>
+  const writtenIn = (revisions: Map<string, HashedRevision>) =>
     written.flatMap(({ name }) => revisions.get(idOf(name)) ?? []);
   const warnings = [
     ...listWarnings(server, writtenIn(savedById)),
@@ -99,7 +106,7 @@ function sharedSubjectError(server: ServerBucket, name: string, otherName: strin
 /** Warns about overwritten values that are too large to be written again with the header of a conditional write. */
 function listUndoWarnings(
   { server, sizeLimit }: WritableBucket,
-  overwritten: readonly Revision[],
+  overwritten: readonly HashedRevision[],
   writes: number,
 ): string[] {
   if (server.bucket.kind !== 'kv') return [];
@@ -117,7 +124,7 @@ function listUndoWarnings(
   ];
 }
 
-function listWarnings({ bucket, info: { config } }: ServerBucket, written: readonly Revision[]): string[] {
+function listWarnings({ bucket, info: { config } }: ServerBucket, written: readonly HashedRevision[]): string[] {
   if (written.length === 0) return [];
   const warnings: string[] = [];
   const links = written.filter(({ entry }) => entry.link !== undefined).length;

@@ -1,7 +1,8 @@
+import type { ObjectMetadata } from '../../../archive/messages/objectMetadata';
 import { BackupError, toBackupError } from '../../../errors';
-import type { BucketEntry, PlannedEntry, RestoredEntry } from '../../../results/bucketResults';
+import type { PlannedEntry, RestoredEntry } from '../../../results/bucketResults';
 import type { BucketResultsByKind } from '../../threads/bucketTasks';
-import { findIds, readRevisions, toRevision, type BucketSource, type Revision } from '../revisions';
+import { findIds, isSameRevision, toRevision, type BucketSource, type LiveRevision } from '../revisions';
 import { trackProgress, type TaskContext } from '../taskContext';
 import { saveOverwritten } from './saveOverwritten';
 import { entryChangedError, type WritableBucket } from './writableBucket';
@@ -49,7 +50,8 @@ class EntryRestore {
   savedIn: string | undefined;
   /** The unfinished entries, by ID. */
   private readonly pending = new Map<string, PlannedEntry>();
-  private live = new Map<string, Revision>();
+  /** The metadata of the objects on the server, by ID. */
+  private readonly liveObjects = new Map<string, ObjectMetadata>();
 
   constructor(
     private readonly backup: BucketSource,
@@ -68,22 +70,28 @@ class EntryRestore {
   /** Finishes the entries that changed since the plan, and those that need no write. */
   async checkServer(): Promise<void> {
     const { server } = this.target;
-    // A key that was missing has no value to save, and the condition of its write detects a change.
-    const checked = [...this.pending].filter(([, planned]) => server.bucket.kind !== 'kv' || planned.server);
-    this.live = await readRevisions(
-      server,
-      checked.map(([id, planned]) => ({ id, expectedBytes: planned.server?.size ?? 0 })),
+    // The condition of its write detects a change of a missing key, and a key that is overwritten is checked when it is saved.
+    const checked = this.selectPending(
+      (planned) => server.bucket.kind !== 'kv' || (planned.server !== undefined && planned.action !== 'overwrite'),
     );
-    for (const [id, planned] of checked) {
-      if (!isSameRevision(this.live.get(id)?.entry, planned.server)) this.finishAsChanged(id, planned);
-      else if (planned.action === 'none') this.finish(id, { name: planned.name, outcome: 'unchanged' });
+    const changed = new Set(checked.filter((id) => this.pending.get(id)?.server !== undefined));
+    const requests = checked.map((id) => ({ id, expectedBytes: this.pending.get(id)?.server?.size ?? 0 }));
+    for await (const message of server.readEntries(requests)) {
+      const { id, entry, object } = toRevision(server, message);
+      if (isSameRevision(entry, this.pending.get(id)?.server)) changed.delete(id);
+      else changed.add(id);
+      if (object !== undefined) this.liveObjects.set(id, object);
     }
+    for (const id of changed) this.finishAsChanged(id);
+    for (const [id, { name, action }] of this.pending)
+      if (action === 'none') this.finish(id, { name, outcome: 'unchanged' });
   }
 
   async saveOverwritten(parent: string): Promise<void> {
-    const overwritten = [...this.live.values()].filter(
-      ({ id, entry }) => this.pending.has(id) && entry.state === 'present',
-    );
+    const overwritten = this.selectPending(({ action }) => action === 'overwrite').map((id) => ({
+      id,
+      ...this.findLive(id)!,
+    }));
     if (overwritten.length === 0) return;
     const saved = await saveOverwritten(this.target.server, overwritten, parent, this.context).catch(
       (thrown: unknown) => {
@@ -93,20 +101,20 @@ class EntryRestore {
       },
     );
     this.savedIn = saved.folder;
-    for (const { id, entry } of overwritten) if (!saved.sequences.has(entry.revision)) this.finishAsChanged(id, entry);
+    for (const id of saved.changedIds) this.finishAsChanged(id);
   }
 
   async writeEntries(): Promise<void> {
     const { backup, target, pending } = this;
     const total = [...pending.values()].reduce((sum, planned) => sum + (planned.backup?.size ?? 0), 0);
     const advance = trackProgress(this.context, target.server.info.config.name, 'upload', total);
-    const requests = [...pending].map(([id, planned]) => ({ id, seq: planned.backup?.revision }));
+    const requests = Array.from(pending, ([id, planned]) => ({ id, seq: planned.backup?.revision }));
     const window = new WriteWindow(target);
     try {
       for await (const message of backup.readEntries(requests)) {
         const saved = toRevision(backup, message);
         if (!isSameRevision(saved.entry, pending.get(saved.id)?.backup)) continue;
-        const live = this.live.get(saved.id);
+        const live = this.findLive(saved.id);
         await window.add(saved, live, () => {
           // Stop early, so that the remaining entries are reported as not written instead of unknown.
           const { lostReason } = target.server.api.connection;
@@ -132,7 +140,20 @@ class EntryRestore {
     });
   }
 
-  private finishAsChanged(id: string, { name }: { name: string }): void {
+  /** Returns the IDs of the unfinished entries that a function accepts. */
+  private selectPending(accepts: (planned: PlannedEntry) => boolean): string[] {
+    return [...this.pending.keys()].filter((id) => accepts(this.pending.get(id)!));
+  }
+
+  /** Returns the revision of an unfinished entry that the plan has found on the server. */
+  private findLive(id: string): LiveRevision | undefined {
+    const entry = this.pending.get(id)?.server;
+    const object = this.liveObjects.get(id);
+    return entry && (object ? { entry, object } : { entry });
+  }
+
+  private finishAsChanged(id: string): void {
+    const { name } = this.pending.get(id)!;
     this.finish(id, { name, ...toFailure(entryChangedError(this.target.server, name)) });
   }
 
@@ -140,8 +161,4 @@ class EntryRestore {
     this.pending.delete(id);
     this.results.set(result.name, result);
   }
-}
-
-function isSameRevision(one: BucketEntry | undefined, other: BucketEntry | undefined): boolean {
-  return one?.revision === other?.revision && one?.time === other?.time;
 }

@@ -18,7 +18,7 @@ import { BackupError } from '../../../errors';
 import type { RawMessage } from '../../../nats/messages/storedMessages';
 import { parseTimeToNanoseconds } from '../../../util/serverTime';
 import { forEachObject } from '../objectLimits';
-import type { Revision } from '../revisions';
+import { isSameRevision, toRevision, type LiveRevision } from '../revisions';
 import type { ServerBucket } from '../serverBucket';
 import { trackProgress, type TaskContext } from '../taskContext';
 
@@ -35,14 +35,16 @@ const maxSmallObjectBytes = 256 * 1024;
 const maxReadAheadBytes = 32 * 1024 * 1024;
 
 interface SavedRevisions {
-  /** Absolute path of the backup. Undefined if none of the revisions exists anymore. */
+  /** Absolute path of the backup. Undefined if all entries have changed. */
   folder?: string;
-  /** The revisions that the backup contains. */
-  sequences: ReadonlySet<bigint>;
+  /** The entries that were not saved, because the server's latest revision is another one. */
+  changedIds: ReadonlySet<string>;
 }
 
+type OverwrittenRevision = LiveRevision & { id: string };
+
 /**
- * Saves revisions of a live bucket in a new subfolder of `parent`, as the backup of a stream that has nothing else. A
+ * Saves the latest revisions of entries in a new subfolder of `parent`, as the backup of a stream that has nothing else. A
  * safety backup of the whole bucket could take hours and fill the disk, only to protect one value. The folder is not a
  * backup set, so the catalog never mistakes it for a restore point. If encryption is configured, the backup is encrypted
  * and read back with the user's private key.
@@ -51,18 +53,19 @@ interface SavedRevisions {
  */
 export async function saveOverwritten(
   server: ServerBucket,
-  revisions: readonly Revision[],
+  revisions: readonly OverwrittenRevision[],
   parent: string,
   context: TaskContext,
 ): Promise<SavedRevisions> {
   const encryption = await chooseEncryption();
   const folder = await createUndoFolder(parent, formatSetFolderName(new Date()));
-  let sequences = new Set<bigint>();
+  let isKept = false;
   try {
-    sequences = await writeBackup(server, revisions, folder, encryption, context);
-    return { ...(sequences.size > 0 && { folder }), sequences };
+    const changedIds = await writeBackup(server, revisions, folder, encryption, context);
+    isKept = changedIds.size < revisions.length;
+    return { ...(isKept && { folder }), changedIds };
   } finally {
-    if (sequences.size === 0) await removeHiddenFolder(folder).catch(() => undefined);
+    if (!isKept) await removeHiddenFolder(folder).catch(() => undefined);
   }
 }
 
@@ -74,20 +77,21 @@ async function chooseEncryption(): Promise<Encryption | undefined> {
   throw new BackupError('keyRequired', `They would be encrypted, and no private key is available. ${missingKeyHint}`);
 }
 
+/** Returns the IDs of the entries that have changed. */
 async function writeBackup(
   server: ServerBucket,
-  revisions: readonly Revision[],
+  revisions: readonly OverwrittenRevision[],
   folder: string,
   encryption: Encryption | undefined,
   context: TaskContext,
-): Promise<Set<bigint>> {
+): Promise<Set<string>> {
   const { config } = server.info;
   // The messages are spooled, because the writer reads them twice and the server may remove them in between.
   const spool = await openArchiveFile(folder, { key: await createKeyForFile(encryption), shouldHash: false });
   let file: ArchiveSink | undefined;
   try {
-    const { sequences, last, sha256 } = await spoolMessages(server, revisions, spool, context);
-    if (last === undefined) return sequences;
+    const { changedIds, last, sha256 } = await spoolMessages(server, revisions, spool, context);
+    if (last === undefined) return changedIds;
     const messages = () => readEntries(readOwnFile(spool.path, spool.key, context.signal));
     file = await openArchiveFile(folder, { key: await createKeyForFile(encryption) });
     const state = await writeArchiveV2({ config, messages, last, consumers: [] }, file.write.bind(file));
@@ -95,7 +99,7 @@ async function writeBackup(
     const archivePath = join(folder, (await file.finish('v2')).name);
     writeBackupJson(folder, { config, state: { ...state, [overwrittenMarkerField]: true } });
     for (const path of [folder, dirname(folder), dirname(dirname(folder))]) await flush(path, 'folder');
-    if ((await hashArchive(archivePath, config.name, context)) === sha256) return sequences;
+    if ((await hashArchive(archivePath, config.name, context)) === sha256) return changedIds;
     throw new BackupError('archiveMismatch', `${archivePath} differs from the values on the server. Check the disk.`);
   } finally {
     spool.abort();
@@ -105,26 +109,32 @@ async function writeBackup(
 
 async function spoolMessages(
   server: ServerBucket,
-  revisions: readonly Revision[],
+  revisions: readonly OverwrittenRevision[],
   spool: ArchiveSink,
   context: TaskContext,
-): Promise<{ sequences: Set<bigint>; last: MessageRecord | undefined; sha256: string }> {
+): Promise<{ changedIds: Set<string>; last: MessageRecord | undefined; sha256: string }> {
   const total = revisions.reduce((sum, { entry }) => sum + entry.size, 0);
   const advance = trackProgress(context, server.info.config.name, 'backup', total);
   const hash = createHash('sha256');
-  const sequences = new Set<bigint>();
+  const changedIds = new Set(revisions.map(({ id }) => id));
   const writer = new EntryWriter((chunk) => spool.write(chunk));
   let last: MessageRecord | undefined;
-  for await (const { time, subject, ...parts } of readInSequenceOrder(server, revisions)) {
-    advance(parts.body.length);
-    if (subject.startsWith(server.subjects.entryPrefix)) sequences.add(parts.seq);
-    last = MessageRecord.from({ ...parts, subject: Buffer.from(subject), nanoseconds: parseTimeToNanoseconds(time) });
+  for await (const { seq, time, subject, headers, body } of readInSequenceOrder(server, revisions)) {
+    advance(body.length);
+    if (subject.startsWith(server.subjects.entryPrefix)) changedIds.delete(server.subjects.idOfSubject(subject));
+    last = MessageRecord.from({
+      seq,
+      nanoseconds: parseTimeToNanoseconds(time),
+      subject: Buffer.from(subject),
+      headers,
+      body,
+    });
     hashMessage(hash, last);
     writer.add(last);
   }
   writer.end();
   spool.end();
-  return { sequences, last, sha256: hash.digest('hex') };
+  return { changedIds, last, sha256: hash.digest('hex') };
 }
 
 /** Verifies an archive, and hashes its messages as a later restore would read them. */
@@ -144,13 +154,10 @@ function hashMessage(hash: Hash, { seq, subject, headers, body }: MessageRecord)
  */
 async function* readInSequenceOrder(
   server: ServerBucket,
-  revisions: readonly Revision[],
+  revisions: readonly OverwrittenRevision[],
 ): AsyncGenerator<RawMessage, void> {
-  const requests = revisions
-    .map(({ id, entry }) => ({ id, seq: entry.revision, expectedBytes: entry.size }))
-    .sort((a, b) => Number(a.seq - b.seq));
   const cursors: Cursor[] = [
-    { seq: 0n, messages: server.readEntries(requests) },
+    { seq: 0n, messages: readUnchanged(server, revisions) },
     ...(await openObjects(server, revisions)),
   ];
   // The cursor with the lowest sequence is last.
@@ -164,11 +171,25 @@ async function* readInSequenceOrder(
   }
 }
 
+/** Yields the messages of the revisions that are still the latest of their entries, in sequence order. */
+async function* readUnchanged(
+  server: ServerBucket,
+  revisions: readonly OverwrittenRevision[],
+): AsyncGenerator<RawMessage, void> {
+  const sorted = revisions.toSorted((a, b) => (a.entry.revision < b.entry.revision ? -1 : 1));
+  let at = 0;
+  for await (const message of server.readEntries(sorted.map(({ id, entry }) => ({ id, expectedBytes: entry.size })))) {
+    const { id, entry } = toRevision(server, message);
+    while (sorted[at]!.id !== id) at++;
+    if (isSameRevision(entry, sorted[at]!.entry)) yield message;
+  }
+}
+
 /**
  * Returns a cursor for the chunks of each object. The chunks of a large one are requested only once their first sequence is
  * reached, so memory depends on how many uploads overlapped and not on the number of objects.
  */
-async function openObjects(server: ServerBucket, revisions: readonly Revision[]): Promise<Cursor[]> {
+async function openObjects(server: ServerBucket, revisions: readonly OverwrittenRevision[]): Promise<Cursor[]> {
   const sizes = new Map(
     revisions.flatMap(({ object }) => (object && object.size > 0 ? [[object.nuid, object.size]] : [])),
   );

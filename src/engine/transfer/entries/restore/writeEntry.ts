@@ -4,7 +4,7 @@ import { isPublishRejection } from '../../../nats/messages/publishToStream';
 import { objectOf } from '../../../nats/api/replies';
 import type { RestoredEntry } from '../../../results/bucketResults';
 import { stringifyJson } from '../../../util/json/losslessJson';
-import { describeEntry, toRevision, type BucketSource, type Revision } from '../revisions';
+import { describeEntry, toRevision, type BucketSource, type LiveRevision, type Revision } from '../revisions';
 import type { ObjectMetadata } from '../../../archive/messages/objectMetadata';
 import { findObjectProblem, readObject } from '../readObject';
 import { canEvict, reserveCapacity } from './bucketCapacity';
@@ -24,7 +24,7 @@ export interface EntryWrite {
   target: WritableBucket;
   saved: Revision;
   /** The entry's latest revision on the server. */
-  live: Revision | undefined;
+  live: LiveRevision | undefined;
   /** Reports written bytes, and throws if the restore is canceled. */
   advance: (bytes: number) => void;
 }

@@ -1,5 +1,5 @@
 import { maxConcurrentObjects } from '../objectLimits';
-import type { Revision } from '../revisions';
+import type { LiveRevision, Revision } from '../revisions';
 import { canEvict, findExceededLimit, measureEntry, measureWrite, type Usage } from './bucketCapacity';
 import type { WritableBucket } from './writableBucket';
 
@@ -24,7 +24,7 @@ export class WriteWindow {
    *
    * @param start May throw instead of starting the write. Its promise must not reject.
    */
-  async add(saved: Revision, live: Revision | undefined, start: () => Promise<void>): Promise<void> {
+  async add(saved: Revision, live: LiveRevision | undefined, start: () => Promise<void>): Promise<void> {
     const { target, usage } = this;
     // The check for evictions needs the bucket's state after the previous write.
     if (canEvict(target.server.info.config)) return await start();
