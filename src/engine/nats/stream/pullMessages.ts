@@ -52,14 +52,14 @@ export async function pullMessages(connection: ServerConnection, request: PullRe
         return status === '' ? undefined : resolve({ messages, status });
       }
       const { subject: messageSubject, reply } = rejoinSubject(delivered);
-      const position = parseAckSubject(reply);
+      const { seq, consumerSeq, nanoseconds } = parseAckSubject(reply);
       // The server delivers a message under the name of the inbox if another account imports the inbox and subscribes
       // to it. Servers before 2.10.28 and 2.11.2 also do so if the subject ends with "@" and comes from another server.
       if (messageSubject.includes(inboxId)) {
-        const text = `The server changed the subject of message ${position.seq} during its delivery.`;
+        const text = `The server changed the subject of message ${seq} during its delivery.`;
         return reject(new BackupError('serverError', text));
       }
-      messages.push({ ...position, subject: messageSubject, headers, body });
+      messages.push({ seq, consumerSeq, nanoseconds, subject: messageSubject, headers, body });
       timer.refresh();
       bytes += messageSubject.length + headers.length + body.length;
       replyBytes += reply.length;

@@ -7,8 +7,6 @@ import { pullMessages } from '../../nats/stream/pullMessages';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
 
 const readTimeoutMs = 60_000;
-/** Maximum number of messages in one pull request. */
-const maxPullMessages = 8192;
 /** Maximum number of concurrent requests for single messages. */
 const maxConcurrentRequests = 256;
 
@@ -47,7 +45,7 @@ export class StreamReader {
    * @throws BackupError as `apiRequest`
    */
   async read(expected: readonly { seq: bigint }[]): Promise<MessageFields[]> {
-    const count = Math.max(1, Math.min(expected.length, maxPullMessages));
+    const count = Math.max(1, expected.length);
     // Server 2.9.10 can count deleted messages as pending, and then never ends a request for more than the stream has.
     let messages = this.consumer === undefined || expected.length === 0 ? [] : await this.pull(this.consumer, count);
     if (messages.length === 0) {
