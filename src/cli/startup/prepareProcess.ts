@@ -19,26 +19,32 @@ export function prepareProcess([command, ...args]: readonly string[]): WorkerThr
   enableCompileCache();
   setUserTerms({ options: flagsByOption });
   const threads = new WorkerThreads(workerFile);
-  // Keys need a thread with a large young generation, which `limitHeapGrowth` would keep from growing.
-  if (args.some((each) => /^--key(=|$)/.test(each))) return threads;
+  if (args.some((each) => /^--key(=|$)/.test(each))) {
+    // Keys need another thread than the spare one, with a young generation that can grow.
+    limitHeapGrowth('--heap-growing-percent=25');
+    return threads;
+  }
   if ((command === 'backup' || command === 'restore' || command === 'verify') && !needsRelaunch())
     threads.prepare(command);
   if (command === 'repair' && !needsRelaunch()) threads.prepare('restore');
-  if (command === 'repair' || command === 'restore') limitHeapGrowth();
+  if (command === 'repair' || command === 'restore')
+    limitHeapGrowth('--semi-space-growth-factor=1 --heap-growing-percent=10');
   return threads;
 }
 
 /**
- * Keeps V8 from holding over 200 MB of garbage while hundreds of streams are merged. On Node.js 24, the young generation grows to
+ * Keeps V8 from holding over 200 MB of garbage while hundreds of streams are merged, or many keys are restored. On Node.js 24, the young generation grows to
  * 128 MB, and the old one to four times its live size.
+ *
+ * @param flags V8 flags, which affect all threads.
  */
-function limitHeapGrowth(): void {
+function limitHeapGrowth(flags: string): void {
   // A running process can no longer set a maximum. A changed flag invalidates the cache of compiled code, so short runs set none.
   const timer = setInterval(() => {
     const size = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')?.space_size ?? 0;
     if (size < maxYoungGenerationBytes) return;
     clearInterval(timer);
-    setFlagsFromString('--semi-space-growth-factor=1 --heap-growing-percent=10');
+    setFlagsFromString(flags);
   }, heapCheckIntervalMs).unref();
 }
 
