@@ -128,8 +128,13 @@ export class VerificationLog {
    * room before. Never throws.
    *
    * @param keptSets Sets that are known to exist.
+   * @param removedSets Sets that are known to be deleted.
    */
-  async trim(contextFolder: string, keptSets: ReadonlySet<string> = new Set()): Promise<void> {
+  async trim(
+    contextFolder: string,
+    keptSets: ReadonlySet<string> = new Set(),
+    removedSets: ReadonlySet<string> = new Set(),
+  ): Promise<void> {
     const saveAgain = async (set: string) => {
       // Another process may have stored later results.
       const results = [...(await readStoredResults(set)), ...(this.unsaved.get(set) ?? [])];
@@ -144,7 +149,7 @@ export class VerificationLog {
       const { files } = await listCatalogFolder(contextFolder, folderName);
       await inParallel(files, maxConcurrentStats, async ({ name }) => {
         const set = joinPath(contextFolder, basename(name, '.json'));
-        if (!keptSets.has(set) && !(await locationOf(set).hasSet(set)))
+        if (removedSets.has(set) || (!keptSets.has(set) && !(await locationOf(set).hasSet(set))))
           await storageOf(set).remove(verificationFilePathOf(set));
       });
     } catch {

@@ -170,7 +170,7 @@ async function cleanUpAfterPrune(
   for (const folder of folders)
     await Promise.all([
       trimHistory(folder, context, (log, writtenAt) => isLogNeeded(after, folder, log, writtenAt)),
-      verifications.trim(folder, kept),
+      verifications.trim(folder, kept, removed),
     ]);
 }
 
