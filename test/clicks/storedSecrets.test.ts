@@ -1,11 +1,11 @@
 import { mkdirSync } from 'node:fs';
+import { connect } from 'nats';
 import { generateKey } from '../../src/engine/jobs/safety/keys';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
 import { runtime } from '../support/engine/engineRun';
 import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
-import { createNumberedStream } from '../support/streams/consumerClients';
 import { openVscode } from '../support/vscode/servedVscode';
 
 describe('the secrets in VS Code', () => {
@@ -19,7 +19,9 @@ describe('the secrets in VS Code', () => {
     const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '', config }), (each) =>
       each.stop(),
     );
-    await createNumberedStream(url.replace('//', `//anna:${password}@`), 'ORDERS', 5);
+    const client = cleanUp(await connect({ servers: url, user: 'anna', pass: password }), (each) => each.close());
+    await (await client.jetstreamManager()).streams.add({ name: 'ORDERS' });
+    await client.jetstream().publish('ORDERS');
     const { identity, recipient } = await generateKey(runtime.threads);
     mkdirSync(temp('workspace'));
     const settings = { 'jetstream.encryptionRecipients': [recipient] };
@@ -52,7 +54,7 @@ describe('the secrets in VS Code', () => {
     await vscode.waitForNotification(/Backed up and verified .* The backup is encrypted/);
     await vscode.runCommand('NATS JetStream: Verify Backup…');
     await vscode.pickNewestBackup();
-    await vscode.waitForNotification(/is intact: 1 stream, 5 messages/);
+    await vscode.waitForNotification(/is intact: 1 stream, 1 message/);
     await vscode.screenshot('secrets-after-reload');
   });
 });
