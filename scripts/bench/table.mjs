@@ -27,7 +27,7 @@ const header = [
   'nats+server',
   'requests',
 ];
-const columnWidths = [12, 9, 9, 14, 9, 14, 13, 13, 11, 19, 19, 14, 10];
+const columnWidths = [19, 9, 9, 14, 9, 14, 13, 13, 11, 19, 19, 14, 10];
 
 /**
  * Prints one row per operation, with the median, minimum and maximum time of both implementations.
