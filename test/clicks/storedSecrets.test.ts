@@ -43,6 +43,8 @@ describe('the secrets in VS Code', () => {
       await answer(/^Context name/, 'shop');
       await vscode.waitForNotification(/Context "shop" was saved and works/);
     });
+    await vscode.runCommand('NATS JetStream: Back Up Account');
+    await vscode.waitForNotification(/The backup is encrypted/);
     await vscode.waitForStoredSecret(async () => {
       await vscode.runCommand('NATS JetStream: Add Private Key…');
       await vscode.pickQuickPick('Paste the key');
@@ -51,7 +53,7 @@ describe('the secrets in VS Code', () => {
 
     await vscode.open();
     await vscode.runCommand('NATS JetStream: Back Up Account');
-    await vscode.waitForNotification(/Backed up and verified .* The backup is encrypted/);
+    await vscode.waitForNotification(/Backed up and verified/);
     await vscode.runCommand('NATS JetStream: Verify Backup…');
     await vscode.pickNewestBackup();
     await vscode.waitForNotification(/is intact: 1 stream, 1 message/);
