@@ -25,6 +25,18 @@ describe('the restore of interest streams among ordinary ones', () => {
       );
       await site.assertStreams(() => saved);
     });
+
+    it('keeps one behind the stream into which it republishes @quick', async () => {
+      await site.loseAll((name) => (name === 'S2' ? { republish: { src: 'S2.y', dest: 'S1.y' } } : alternating(name)));
+      const uploads = listUploads(await site.repair(0, undefined, restore));
+      assert.deepEqual([uploads[0], uploads[3]], ['S4', 'S2']);
+    });
+
+    it('keeps one behind the fences whose subjects it would take @quick', async () => {
+      await site.loseAll((name) => (name === 'S4' ? { subjects: ['S4.*', '*'] } : alternating(name)));
+      const { fenceCounts } = await site.repair(0, undefined, restore);
+      assert.ok(fenceCounts.get('S1')! > 0 && fenceCounts.get('S3')! > 0);
+    });
   });
 
   describe('in an account that the restore fills', () => {

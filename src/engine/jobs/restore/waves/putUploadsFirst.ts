@@ -1,4 +1,7 @@
 import { originStreamNamesOf } from '../../../config/names/origins';
+import { subjectsOverlap } from '../../../config/names/subjects';
+import { republishSubjectOf } from '../../../config/verdict/server/publishedCommands';
+import type { StreamConfig } from '../../../model';
 import type { OperationContext } from '../../run/operationContext';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import { isChanged, needsOwnOperation, type PlannedStream } from '../plan/restorePlan';
@@ -27,20 +30,29 @@ export async function putUploadsFirst(
   return hasRoom ? reordered : [...streams];
 }
 
-/** Moves the swaps of missing streams, and their followers, behind the plain uploads up to the next change of an existing stream. */
+/** Moves the swaps of missing streams, and the streams that depend on them, behind the plain uploads up to the next change of an existing stream. */
 export function postponeMissingSwaps(streams: readonly PlannedStream[]): PlannedStream[] {
   const ordered: PlannedStream[] = [];
   const postponed = new Map<string, PlannedStream>();
   for (const planned of streams) {
-    const isFollower = configsOf(planned).some((config) =>
-      originStreamNamesOf(config).some((each) => postponed.has(each)),
-    );
+    const isDependent = postponed.size > 0 && configsOf(planned).some((config) => mustFollow(config, postponed));
     const isInPlace = needsOwnOperation(planned) ? !canSwapLast(planned) : planned.action === 'update';
     if (isInPlace) {
       ordered.push(...postponed.values(), planned);
       postponed.clear();
-    } else if (isFollower || needsOwnOperation(planned)) postponed.set(planned.name, planned);
+    } else if (isDependent || needsOwnOperation(planned)) postponed.set(planned.name, planned);
     else ordered.push(planned);
   }
   return [...ordered, ...postponed.values()];
+}
+
+/** Returns whether a stream copies a postponed one, republishes into it, or would take the subject of its fence. */
+function mustFollow(config: StreamConfig, postponed: ReadonlyMap<string, PlannedStream>): boolean {
+  // The subjects of a fence and of a closed stream have one token.
+  if (config.subjects?.includes('*') || originStreamNamesOf(config).some((each) => postponed.has(each))) return true;
+  const destination = republishSubjectOf(config);
+  if (destination === undefined) return false;
+  return [...postponed.values()].some(({ upload }) =>
+    upload?.config.subjects?.some((each) => subjectsOverlap(each, destination)),
+  );
 }
