@@ -84,8 +84,8 @@ export function createPlacementRetry(
     attempts += 1;
     if (mayAwaitAssetReport(api, error)) return attempts < maxAssetAttempts;
     const lacksAsset = isAtAssetLimit(error) || error.serverCode === serverCodes.insufficientResources;
-    if (lacksAsset && api.rules.deletionFreesHaAssets)
-      return attempts < maxAssetAttempts && (await shrinkFences?.()) === true;
+    if (lacksAsset && api.rules.deletionFreesHaAssets && attempts < maxAssetAttempts && (await shrinkFences?.()))
+      return true;
     return isTooLargeToPlace(error) && attempts < maxStorageAttempts;
   };
 }
