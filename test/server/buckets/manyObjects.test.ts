@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { EntryRestoreResult } from '../../../src/engine';
+import { limitAccount } from '../../support/application/useWaveSite';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTool } from '../../support/engine/useTool';
 import { startHubAndLeaf } from '../../support/servers/hubAndLeaf';
@@ -59,8 +60,33 @@ describe('a restore of many objects', () => {
     assert.deepEqual(await readVersions(), ['saved']);
   });
 
+  it('has no more in flight than a slow link carries before the requests time out @quick', async () => {
+    await overwriteAfterBackup(await link.startServer(), 30_000);
+    let inFlight = 0;
+    let peak = 0;
+    const count = (bytes: Buffer, pattern: RegExp) => bytes.toString('latin1').match(pattern)?.length ?? 0;
+    const relay = await connect({
+      late: (bytes) => {
+        inFlight += count(bytes, /PUB \$O\.FILES\.C\./g) - count(bytes, /PUB \$O\.FILES\.M\./g);
+        peak = Math.max(peak, inFlight);
+        return 0;
+      },
+    });
+    await run(0, ...restore(relay.url));
+    assert.ok(peak > 1 && peak * size < 400_000, `${peak} objects`);
+  });
+
   it('needs no room for more than one object in a nearly full bucket', async () => {
     await overwriteAfterBackup(await link.startServer(), 20_000, { max_bytes: (names.length + 3) * 20_600 });
+    await run(0, ...restore());
+    assert.deepEqual(await readVersions(), ['saved']);
+  });
+
+  it('needs no room for more than one object in a nearly full account @quick', async () => {
+    await overwriteAfterBackup(
+      await link.startServer(limitAccount(`max_file: ${(names.length + 3) * 20_600}`)),
+      20_000,
+    );
     await run(0, ...restore());
     assert.deepEqual(await readVersions(), ['saved']);
   });

@@ -3,8 +3,11 @@ import { Semaphore } from '../../util/async/semaphore';
 
 /** Maximum number of objects that are read or written concurrently. */
 export const maxConcurrentObjects = 32;
-/** Maximum total size of the objects that are read concurrently. Their replies must fit into a small `max_pending`. */
-const maxConcurrentBytes = 512 * 1024;
+/**
+ * Maximum total size of those objects. The replies must fit into a small `max_pending`, and must cross a 0.5 Mbit/s network
+ * before the server drops the client after 10 s.
+ */
+export const maxConcurrentObjectBytes = 256 * 1024;
 
 /** Runs work that reads one object for each item, and returns the results in order. A large object is read alone. */
 export async function forEachObject<Item, Result>(
@@ -12,6 +15,6 @@ export async function forEachObject<Item, Result>(
   sizeOf: (item: Item) => number,
   read: (item: Item) => Promise<Result>,
 ): Promise<Result[]> {
-  const bytes = new Semaphore(maxConcurrentBytes);
+  const bytes = new Semaphore(maxConcurrentObjectBytes);
   return await inParallel(items, maxConcurrentObjects, (item) => bytes.run(() => read(item), sizeOf(item)));
 }

@@ -1,12 +1,14 @@
 import type { ObjectMetadata } from '../../../archive/messages/objectMetadata';
 import { BackupError, toBackupError } from '../../../errors';
+import { serverCodes } from '../../../nats/api/apiRequest';
 import type { PlannedEntry, RestoredEntry } from '../../../results/bucketResults';
 import type { BucketResultsByKind } from '../../threads/bucketTasks';
-import { findIds, isSameRevision, toRevision, type BucketSource, type LiveRevision } from '../revisions';
+import { maxConcurrentObjectBytes } from '../objectLimits';
+import { findIds, isSameRevision, toRevision, type BucketSource, type LiveRevision, type Revision } from '../revisions';
 import { trackProgress, type TaskContext } from '../taskContext';
 import { saveOverwritten } from './saveOverwritten';
 import { entryChangedError, type WritableBucket } from './writableBucket';
-import { toFailure, writeEntry, type EntryWrite } from './writeEntry';
+import { toFailure, writeEntry, type EntryWrite, type WriteResult } from './writeEntry';
 import { WriteWindow } from './writeWindow';
 
 /**
@@ -110,6 +112,7 @@ class EntryRestore {
     const advance = trackProgress(this.context, target.server.info.config.name, 'upload', total);
     const requests = Array.from(pending, ([id, planned]) => ({ id, seq: planned.backup?.revision }));
     const window = new WriteWindow(target);
+    const repeats: (() => Promise<unknown>)[] = [];
     try {
       for await (const message of backup.readEntries(requests)) {
         const saved = toRevision(backup, message);
@@ -120,16 +123,21 @@ class EntryRestore {
           const { lostReason } = target.server.api.connection;
           if (lostReason !== undefined) throw lostReason;
           advance(saved.object === undefined ? saved.entry.size : 0);
-          return this.write({ backup, target, saved, live, advance }, message.body);
+          const write = { backup, target, saved, live, advance };
+          return this.write(write, message.body).then((result) => {
+            if (mayFitAlone(saved, result))
+              repeats.push(() => this.write({ ...write, advance: () => advance(0) }, message.body));
+          });
         });
       }
     } finally {
       // An entry without a result is reported as not written, so every write that has started needs its own.
       await window.drain();
     }
+    for (const repeat of repeats) if (target.server.api.connection.lostReason === undefined) await repeat();
   }
 
-  private async write(write: EntryWrite, body: Uint8Array): Promise<void> {
+  private async write(write: EntryWrite, body: Uint8Array): Promise<WriteResult> {
     const { saved, live } = write;
     const result = await writeEntry(write, body);
     const wasOverwritten = result.outcome === 'restored' && live?.entry.state === 'present';
@@ -138,6 +146,7 @@ class EntryRestore {
       ...result,
       ...(wasOverwritten && { overwritten: live.entry.revision }),
     });
+    return result;
   }
 
   /** Returns the IDs of the unfinished entries that a function accepts. */
@@ -161,4 +170,12 @@ class EntryRestore {
     this.pending.delete(id);
     this.results.set(result.name, result);
   }
+}
+
+/** Returns whether the account or the server had no room for an object, which other objects in flight may have taken. */
+function mayFitAlone({ object }: Revision, { error, warnings }: WriteResult): boolean {
+  // A warning means that its chunks could not be removed.
+  if (object === undefined || object.size > maxConcurrentObjectBytes || warnings !== undefined) return false;
+  const code = error?.serverCode;
+  return code === serverCodes.accountResourcesExceeded || code === serverCodes.insufficientResources;
 }

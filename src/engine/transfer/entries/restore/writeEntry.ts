@@ -29,7 +29,7 @@ export interface EntryWrite {
   advance: (bytes: number) => void;
 }
 
-type WriteResult = Omit<RestoredEntry, 'name' | 'overwritten'>;
+export type WriteResult = Omit<RestoredEntry, 'name' | 'overwritten'>;
 
 export function toFailure(thrown: unknown): Pick<RestoredEntry, 'outcome' | 'error'> {
   const error = toPlainError(thrown);

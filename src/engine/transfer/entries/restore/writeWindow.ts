@@ -1,12 +1,11 @@
-import { maxConcurrentObjects } from '../objectLimits';
+import { maxConcurrentObjectBytes, maxConcurrentObjects } from '../objectLimits';
 import type { LiveRevision, Revision } from '../revisions';
 import { canEvict, findExceededLimit, measureEntry, measureWrite, type Usage } from './bucketCapacity';
 import type { WritableBucket } from './writableBucket';
 
-/** Maximum number of keys that have been sent, but not read back yet. */
-const maxKeysInFlight = 256;
-/** Maximum total size of the entries in flight. A larger one is written alone. */
-const maxBytesInFlight = 1024 * 1024;
+/** Limits of the entries that have been sent, but not read back yet. An entry with more bytes is written alone. */
+const keyLimits = { entries: 256, bytes: 1024 * 1024 };
+const objectLimits = { entries: maxConcurrentObjects, bytes: maxConcurrentObjectBytes };
 
 /** Starts the writes of a restore in order, and limits how many of them are in flight. */
 export class WriteWindow {
@@ -45,7 +44,8 @@ export class WriteWindow {
   private hasCapacityFor(entryBytes: number, object: Usage | undefined): boolean {
     const messages = this.inFlight.length + 1;
     const bytes = this.bytesInFlight + entryBytes;
-    if (messages > (object ? maxConcurrentObjects : maxKeysInFlight) || bytes > maxBytesInFlight) return false;
+    const limits = object ? objectLimits : keyLimits;
+    if (messages > limits.entries || bytes > limits.bytes) return false;
     // A cluster (2.12 and later) counts each write in flight against the limits, even one that replaces a value. A
     // nearly full bucket would reject keys that it accepts one at a time.
     const peak = {
