@@ -54,7 +54,7 @@ export async function benchRemoteChain(workload, version, runs) {
       const bucket = `s3://${await store.createBucket()}`;
       await measure('copy to S3', local, 'copy', 'latest', `${bucket}/first`);
       await measure('copy in S3', `${bucket}/first`, 'copy', 'latest', `${bucket}/second`);
-      await measure('copy from S3', `${bucket}/first`, 'copy', 'latest', join(folder, `copy-${run}`));
+      await measure('copy out', `${bucket}/first`, 'copy', 'latest', join(folder, `copy-${run}`));
       await measure('verify', `${bucket}/first`, 'verify');
       await runTool(`${bucket}/first`, 'backup');
       await measure('prune', `${bucket}/first`, 'prune', '--keep-last', '1', '--yes');
