@@ -6,7 +6,7 @@ import { UpdateSteps } from './updateSteps';
 
 /**
  * Returns the steps that take a stream and its consumers to their wanted configuration without losing a message or a
- * position. They also finish the steps of an interrupted apply. docs/reference/configuration.md lists the reasons.
+ * position. They also finish the steps of an interrupted apply. {@link UpdateSteps} has the reason for each step.
  */
 export function listSteps(change: StreamChange): Step[] {
   const { live, wanted, consumers } = change;
