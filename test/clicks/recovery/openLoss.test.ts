@@ -36,7 +36,7 @@ describe('the workbench while a data loss is open', () => {
     const alarm = await vscode.waitForNotification(/1 stream lost data in shop: ORDERS/);
     await vscode.screenshot('open-loss-alarm');
     await vscode.clickRowButton('Contexts', /^shop.*lost data/, 'Restore Lost Streams…');
-    await vscode.review.waitFor(/ORDERS/);
+    await vscode.review.waitFor(/will be restored/);
     await vscode.screenshot('open-loss-review');
     assert.equal(await alarm.isVisible(), false);
   });

@@ -172,8 +172,10 @@ export class DataLosses implements Disposable {
     }
     const isNew = lost.some(({ name, loss }) => !loss?.isOld && !tracked.lost.has(name));
     this.publish(context, tracked, lost, startedAt);
+    // A context that has never been reached may exist only as the name of a backup folder.
+    if (!isNew || tracked.isHidden || tracked.live === undefined) return;
     // A backup that ended during this refresh may report the loss that the refresh has found.
-    if (!isNew || tracked.isHidden || isReportedByBackup || tracked.isReportedByBackup) return;
+    if (isReportedByBackup || tracked.isReportedByBackup) return;
     const backups = lost.map(({ name, backup, mismatch, otherAccount, configuration }) => ({
       ...(backup ?? { messages: 0, isDamaged: true }),
       stream: name,
