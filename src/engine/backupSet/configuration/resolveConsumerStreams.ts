@@ -19,8 +19,9 @@ type ParsedFile = Extract<ConfigurationReadResult, { parsed: unknown }>;
 /** A file that defines a stream, or that is invalid and may define one. */
 interface StreamFile {
   fileName: string;
-  /** Undefined if the file is too damaged to name its stream. */
   stream: string | undefined;
+  /** Whether `stream` is certain. A syntax error can make another name, such as that of an origin, look like the stream's. */
+  isCertain: boolean;
 }
 
 /** Stream files by the prefix that the file names of their consumers have. */
@@ -47,8 +48,8 @@ export async function resolveConsumerStreams(
     await yielder.yieldIfDue();
     const stem = fileStemOf(each.file);
     const fileName = basename(each.file);
-    if ('problem' in each) streams.set(stem, { fileName, stream: findValidStreamName(each.problem) });
-    else if (each.parsed.kind === 'stream') streams.set(stem, { fileName, stream: each.parsed.name });
+    if ('problem' in each) streams.set(stem, toInvalidStreamFile(each.problem));
+    else if (each.parsed.kind === 'stream') streams.set(stem, { fileName, stream: each.parsed.name, isCertain: true });
   }
   // The consumer files of a renamed stream file still have the stream's default prefix.
   for (const streamFile of [...streams.values()]) {
@@ -68,8 +69,10 @@ export async function resolveConsumerStreams(
   return { found, problems };
 }
 
-function findValidStreamName({ defines: { stream } = {} }: ConfigurationProblem): string | undefined {
-  return stream !== undefined && findEntityNameProblem(stream) === undefined ? stream : undefined;
+function toInvalidStreamFile({ file, defines: { stream } = {} }: ConfigurationProblem): StreamFile {
+  const isValid = stream !== undefined && findEntityNameProblem(stream) === undefined;
+  const isCertain = isValid && isStreamFileName(`${fileStemOf(file)}.json`, stream);
+  return { fileName: basename(file), stream, isCertain };
 }
 
 /** Adds the stream that the file name suggests to the problem of a consumer file. */
@@ -96,7 +99,7 @@ function resolveStream(read: ParsedFile, streams: StreamFiles): FoundConfigurati
   const prefix = form === 'plain' || form === 'wrapped' ? findStreamPrefix(file, consumer, streams) : undefined;
   const streamFile = prefix === undefined ? undefined : streams.get(prefix);
   const stream = parsed.stream ?? (streamFile ? streamFile.stream : inferStreamOfUndoFile(file, consumer));
-  if (stream === undefined) {
+  if (stream === undefined || (parsed.stream === undefined && streamFile?.isCertain === false)) {
     const error = missingStreamError(file, consumer, streamFile, line);
     const problem = {
       file,

@@ -281,6 +281,7 @@ describe('readConfigurations', () => {
   for (const [mistake, text, expected] of [
     ['a trailing comma', '{ "name": "A", "subjects": ["a"], }', ['plain A/X']],
     ['an unterminated name', '{ "subjects": ["a"],\n"name": "A,\n}', []],
+    ['a name that is really its origin', '{ "name": "A", "max_age": 0, "mirror": "name": "B" } }', []],
     ['an invalid name', '{ "name": "A.B", "subjects": ["a"] }', []],
   ] as const) {
     it(`${expected.length > 0 ? 'reads' : 'omits'} the consumers of a stream file with ${mistake}`, async () => {
