@@ -28,7 +28,7 @@ export function countOnlineServers(
 }
 
 /**
- * Returns the highest replica count that the cluster can have servers for. Returns undefined if that is unknown, or if it is
+ * Returns the highest replica count that the cluster appears to have servers for. Returns undefined if that is unknown, or if it is
  * enough for the planned streams, which then costs no request.
  *
  * @param streams All listed streams of the account.
@@ -42,7 +42,8 @@ export async function findMaxReplicas(
   if (advertised === undefined) return undefined;
   if (!planned.some(({ num_replicas: replicas = 1 }) => replicas > toMaxReplicas(advertised))) return undefined;
   const reachable = await findReachableServers(api.connection, api.server.domain ?? '');
-  if (reachable.some(({ cluster }) => cluster !== api.server.clusterName)) return undefined;
+  // The URLs alone prove nothing, because several servers can share one.
+  if (reachable.length === 0 || reachable.some(({ cluster }) => cluster !== api.server.clusterName)) return undefined;
   return toMaxReplicas(Math.max(advertised, reachable.length));
 }
 

@@ -4,6 +4,7 @@ import { applyConfiguration } from '../../../../src/engine/jobs/configuration/ap
 import { assessApply } from '../../../../src/engine/jobs/configuration/assessConfiguration';
 import type { ConfigurationPlan } from '../../../../src/engine/jobs/configuration/plan/plan';
 import { planConfiguration } from '../../../../src/engine/jobs/configuration/plan/planSource';
+import type { StreamConfig } from '../../../../src/engine/model';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { writeFiles } from '../../../support/disk/writeFiles';
 import { rejectionsOf, useConfigurationRuns } from '../../../support/engine/configurationRun';
@@ -16,7 +17,7 @@ import { watchRequests } from '../../../support/servers/watchRequests';
 const accounts = `accounts { APP { jetstream: { max_file: 3000000, max_mem: -1 }, users: [
   { user: app, password: app },
   { user: creator, password: creator, permissions: { publish: { deny: "$JS.API.STREAM.UPDATE.*" } } },
-  { user: blind, password: blind, permissions: { publish: { deny: "$JS.API.CONSUMER.LIST.*" } } },
+  { user: blind, password: blind, permissions: { publish: { deny: ["$JS.API.CONSUMER.LIST.*", "$SYS.>"] } } },
 ] } }
 no_auth_user: app`;
 
@@ -82,14 +83,23 @@ describe('the steps of an apply @quick', () => {
     assert.match(rejectionsOf(plan), /keep its max_bytes until the last step/);
   });
 
-  it('are refused if a stream needs more replicas than the cluster has servers', async () => {
-    const tooFew = /too few servers online for 5 replicas/;
-    assert.match(rejectionsOf(await runs.plan({ name: 'WIDE', num_replicas: 5 })), tooFew);
+  it('have a warning, but are not refused, if a stream needs more replicas than servers are online', async () => {
+    const isWarned = async (config: StreamConfig) => {
+      const plan = await runs.plan(config);
+      assert.equal(rejectionsOf(plan), '');
+      return plan.items.some(({ change }) => change.warnings.some((text) => text.includes('too few servers online')));
+    };
+    assert.ok(await isWarned({ name: 'WIDE', num_replicas: 5 }));
     await runs.change({ name: 'WIDE' });
-    assert.match(rejectionsOf(await runs.plan({ name: 'WIDE', num_replicas: 5 })), tooFew);
+    assert.ok(await isWarned({ name: 'WIDE', num_replicas: 5 }));
     // A third server may be down.
-    assert.equal(rejectionsOf(await runs.plan({ name: 'WIDE', num_replicas: 3 })), '');
-    assert.equal(rejectionsOf(await runs.plan({ name: 'FAR', num_replicas: 5, placement: { cluster: 'other' } })), '');
+    assert.ok(!(await isWarned({ name: 'WIDE', num_replicas: 3 })));
+    assert.ok(!(await isWarned({ name: 'FAR', num_replicas: 5, placement: { cluster: 'other' } })));
+  });
+
+  it('have no warning about the number of servers if the user may not query them', async () => {
+    const { items } = await blind.plan({ name: 'UNKNOWN', num_replicas: 5 });
+    assert.deepEqual([items[0]?.change.action, items[0]?.change.warnings], ['create', []]);
   });
 
   it('delete no message before a step that fails, and report the change that remains', async () => {

@@ -28,7 +28,7 @@ export interface RuleContext {
   version: string;
   /** Whether the server is part of a cluster. */
   clustered: boolean;
-  /** The highest replica count that the cluster has servers for. If undefined, only the cluster can check it. */
+  /** The highest replica count that the cluster appears to have servers for. Undefined if it is unknown. */
   maxReplicas?: number | undefined;
   /** The account's streams, including earlier changes in the same plan. */
   streams: Pick<AccountStreams, 'find' | 'overlapWith' | 'reservedWithout'>;

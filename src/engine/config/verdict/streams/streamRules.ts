@@ -14,7 +14,6 @@ import { isServerVersionAtLeast } from '../../../util/serverVersion';
  */
 export const streamRules: readonly ConfigurationRule[] = [
   checkStreamReplicas,
-  checkServerCount,
   checkSubjectOverlap,
   checkSourceCycle,
   checkCounterTtl,
@@ -63,15 +62,6 @@ function checkStreamReplicas({ desired, live, server }: RuleInput): RuleViolatio
   if (problem === undefined) return undefined;
   const { rule, allowed, code } = problem;
   const reason = `${rule.charAt(0).toUpperCase()}${rule.slice(1)} (${code}). Set num_replicas to ${allowed}.`;
-  return createViolation('num_replicas', reason);
-}
-
-/** The server's validation ends before it selects the servers. */
-function checkServerCount({ desired, live = {}, server: { maxReplicas } }: RuleInput): RuleViolation | undefined {
-  const replicas = integerField(desired, 'num_replicas');
-  if (maxReplicas === undefined || replicas <= maxReplicas || replicas <= integerField(live, 'num_replicas'))
-    return undefined;
-  const reason = `The cluster has too few servers online for ${replicas} replicas (10005). Lower num_replicas, or start more servers.`;
   return createViolation('num_replicas', reason);
 }
 

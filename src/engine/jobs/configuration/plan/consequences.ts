@@ -38,9 +38,12 @@ export function describeConsequences(
   if (kind === 'consumer') return [fewerReplicas, describeConsumerConsequences(live, wanted, server)].flat();
   const desired = withStreamDefaults(wanted, server.version);
   const info = liveStreams.get(stream);
-  if (info === undefined) return describeSourceConsequences(undefined, desired, server, liveStreams);
+  const tooFewServers = describeServerShortage(item, server);
+  if (info === undefined)
+    return [...tooFewServers, ...describeSourceConsequences(undefined, desired, server, liveStreams)];
   const current = withStreamDefaults(withoutApplyMark(info.config), server.version);
   return [
+    ...tooFewServers,
     ...[fewerReplicas].flat(),
     ...describeSourceConsequences(current, desired, server, liveStreams),
     ...(current['storage'] === 'file' && desired['storage'] === 'memory'
@@ -72,6 +75,18 @@ export function describeReplicaChange(item: PlannedConfiguration): string | unde
   return failuresToLoseQuorum < Math.ceil(before / 2)
     ? `${opening} stays available during an outage of ${countOf(failuresToLoseQuorum, 'server')}.`
     : `${opening} has a copy of ${contents} after the loss of ${after} servers.`;
+}
+
+/**
+ * The server's validation ends before it selects the servers. This is no rejection, because a cluster also uses servers that
+ * are down, and a supercluster uses other clusters, and a client may see neither.
+ */
+function describeServerShortage({ live = {}, wanted }: PlannedConfiguration, { maxReplicas }: RuleContext): string[] {
+  const replicas = countReplicas(wanted);
+  if (maxReplicas === undefined || replicas <= Math.max(maxReplicas, countReplicas(live))) return [];
+  return [
+    `The cluster has too few servers online for ${replicas} replicas, so it will probably reject this change (10005). Lower num_replicas, or start more servers.`,
+  ];
 }
 
 /** A consumer without a replica count has that of its stream. */
