@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { commands, workspace } from 'vscode';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
 import { startNatsServer } from '../../support/servers/natsServer';
+import { startRelay } from '../../support/servers/network/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 import { writeContext } from '../../support/vscode/hostContext';
@@ -43,6 +45,25 @@ describe('the prompts of a backup', () => {
   it('take one backup for a double click', async () => {
     await Promise.all([1, 2].map(() => prompts.run('backupAccount', { context: 'west' })));
     assert.equal(readdirSync(join(backups, 'west')).filter((name) => /^\d/.test(name)).length, 1);
+  });
+
+  it('take a second backup for a later click while the first one is running', async () => {
+    const server = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'A' }));
+    const afterDoubleClickMs = 600;
+    let second: Promise<void> | undefined;
+    const hold = (bytes: Buffer) => {
+      if (second !== undefined || !bytes.includes('STREAM.SNAPSHOT')) return undefined;
+      const later = delay(afterDoubleClickMs);
+      second = later.then(() => prompts.run('backupAccount', { context: 'west' }));
+      return later.then(() => delay(afterDoubleClickMs));
+    };
+    const relay = cleanUp(await startRelay({ target: new URL(server.url).host, hold }), (each) => each.cut());
+    writeContext('west', { url: relay.url });
+    await commands.executeCommand('jetstream.refresh', {});
+    await prompts.run('backupAccount', { context: 'west' });
+    await second;
+    assert.equal(readdirSync(join(backups, 'west')).filter((name) => /^\d/.test(name)).length, 2);
   });
 
   it('offer a folder that was added as a location, but not a backup that was added', async () => {

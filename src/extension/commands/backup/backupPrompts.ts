@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { commands, Uri, workspace } from 'vscode';
 import { assessBackup, BackupError, type BackupRequest, type BackupResult } from '../../../engine';
 import { traitsOf } from '../../../engine/helpers';
@@ -20,15 +19,15 @@ import { buildLossHeadline, summarizeBackup } from './summarizeBackup';
 /** The parts of a backup request that the user chooses. */
 type BackupChoice = Pick<ContextRequest<BackupRequest>, 'context' | 'streams' | 'data'>;
 
-/** Maximum time between the clicks of a double click. A small backup can finish sooner. */
+/** Maximum time between the clicks of a double click. */
 const doubleClickIntervalMs = 500;
 
 /** Prompts the user before a backup and reports the result afterward. */
 export class BackupPrompts {
   /** The location of the last backup in this window. */
   private lastLocation: string | undefined;
-  /** The serialized locations and choices of the backups that are running or have just been started. */
-  private readonly started = new Set<string>();
+  /** The serialized location and choices of the last backup in this window, and its start as `performance.now()`. */
+  private lastStart: { key: string; at: number } | undefined;
 
   constructor(
     private readonly transfers: Transfers,
@@ -92,25 +91,15 @@ export class BackupPrompts {
       : t('Backing up the configuration of {0}', contexts);
   }
 
-  /** Backs up one or more contexts in a single operation, each into its own backup set. Ignores the repetition of a running backup. */
+  /** Backs up one or more contexts in a single operation, each into its own backup set. Ignores the second click of a double click. */
   async backUpEach(choices: readonly BackupChoice[]): Promise<void> {
     const backupFolder = await this.chooseDestination(this.lastLocation);
     if (backupFolder === undefined) return;
     this.lastLocation = backupFolder;
     const key = JSON.stringify([backupFolder, choices]);
-    if (this.started.has(key)) return;
-    this.started.add(key);
-    const secondClick = delay(doubleClickIntervalMs);
-    try {
-      await this.backUpEachInto(backupFolder, choices);
-    } catch (error) {
-      this.started.delete(key);
-      throw error;
-    }
-    void secondClick.then(() => this.started.delete(key));
-  }
-
-  private async backUpEachInto(backupFolder: string, choices: readonly BackupChoice[]): Promise<void> {
+    const at = performance.now();
+    if (this.lastStart?.key === key && at - this.lastStart.at < doubleClickIntervalMs) return;
+    this.lastStart = { key, at };
     const [first, ...others] = choices;
     if (first === undefined) return;
     if (others.length === 0) return void (await this.backUpInto(backupFolder, first));
