@@ -1,15 +1,16 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { workspace } from 'vscode';
+import { Uri, workspace } from 'vscode';
 import { generateKey } from '../../../src/engine/jobs/safety/keys';
 import type { BackupResult, VerifyResult } from '../../../src/extension/api';
 import { useTempDir } from '../../support/disk/tempDir';
 import { runtime } from '../../support/engine/engineRun';
 import { deleteStream, readStream } from '../../support/streams/sampleStreams';
+import { pressPageButton } from '../../support/vscode/pages/pageButtons';
 import { readUserSetting, runCommand, setUserSetting } from '../../support/vscode/remoteLocation';
 import { useSampleContext } from '../../support/vscode/sampleContext';
-import { useScriptedPrompts } from '../../support/vscode/scriptedPrompts';
+import { clickLens, useScriptedPrompts } from '../../support/vscode/scriptedPrompts';
 
 const context = 'encryption-host';
 
@@ -146,6 +147,27 @@ describe('encryption in VS Code', () => {
         await prompts.readQuickPickItems(/^The safety backup will be encrypted/);
         prompts.escape();
         await running;
+      });
+    }
+
+    for (const [effect, from, to, button] of [
+      ['deletes messages', '"max_msgs": -1', '"max_msgs": 100', 'Back Up and Delete…'],
+      ['recreates a stream', '"storage": "file"', '"storage": "memory"', undefined],
+    ] as const) {
+      it(`prompts for the key of the safety backup before the confirmation of an apply that ${effect}`, async () => {
+        const key = await generateKey(runtime.threads);
+        await setUserSetting('encryptionRecipients', [key.recipient]);
+        await runCommand('backupConfiguration', { context });
+        sample.editFile('stream_ORDERS.json', from, to);
+        const running = clickLens(`Apply to ${context}`, Uri.file(sample.path('config', 'stream_ORDERS.json')));
+        if (button === undefined) await pressPageButton('Recreate…');
+        await pressPageButton('Apply (1)');
+        if (button !== undefined) await prompts.answerDialog(/^Applying this plan/, button);
+        await prompts.pick('Paste the key');
+        await prompts.type(/Private key/, key.identity);
+        await prompts.type(/Type the name of the stream/, 'ORDERS');
+        await running;
+        assert.ok(JSON.stringify((await sample.readOrders()).config, undefined, 1).includes(to));
       });
     }
 

@@ -39,8 +39,8 @@ export async function backUpLosingStreams(
 }
 
 /**
- * Checks what can be known of a plan's safety backups without taking them: the storage of the streams, the private key and the
- * permission. Changes nothing.
+ * Checks what can be known of a plan's safety backups without taking them: the storage of the streams, the permission and the
+ * private key. Changes nothing.
  *
  * @throws BackupError `cancelled`, or an error of {@link noSafetyBackupError}.
  */
@@ -58,9 +58,10 @@ export async function assertCanBackUpFirst(
     const text = `Memory streams have no safety backup before nats-server 2.15, because those servers cannot restore messages into memory: ${formatFirstNames(unsavable, 3)}.${advice}`;
     throw noSafetyBackupError(new BackupError('notSupported', text), 'Nothing was changed.');
   }
-  await assertKeyAvailable(first, ctx).catch((thrown: unknown) => Promise.reject(noSafetyBackupError(thrown)));
   const denial = await withApi({ settings }, ctx.signal, (api) => findDeniedSnapshot(api, streams));
   if (denial !== undefined) throw noSafetyBackupError(denial, 'Nothing was changed.');
+  // The key is last, so that `keyRequired` means that a prompt for it removes the only obstacle.
+  await assertKeyAvailable(first, ctx).catch((thrown: unknown) => Promise.reject(noSafetyBackupError(thrown)));
 }
 
 /** Calls {@link assertStaysEncrypted} for the streams that get a safety backup when a plan is applied. */

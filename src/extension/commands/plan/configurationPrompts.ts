@@ -45,7 +45,7 @@ export class ConfigurationPrompts {
   constructor(
     private readonly services: Pick<
       Services,
-      'comparisons' | 'configurations' | 'configurationFolders' | 'fileContexts' | 'plans' | 'notifier'
+      'comparisons' | 'configurations' | 'configurationFolders' | 'fileContexts' | 'keys' | 'plans' | 'notifier'
     >,
     private readonly requests: FileRequests,
     private readonly writes: WritePrompts,
@@ -240,7 +240,7 @@ export class ConfigurationPrompts {
       this.writes.assertWritable(page.plan.context);
       const { plan, backupObstacle } = await this.services.configurations.prepareConfirmation(page.plan);
       if (plan !== page.plan) await this.services.plans.revise(page, plan, page.warning);
-      const consent = await confirmEffects(plan, { source, warning: page.warning, backupObstacle });
+      const consent = await confirmEffects(plan, { source, warning: page.warning, backupObstacle }, this.services.keys);
       const undoLocation = consent && (await this.chooseUndoFolder(plan));
       const permit = undoLocation && (await this.writes.requestPermit(plan.context, t('Change configuration')));
       return permit && { permit, request: { ...consent, ...undoLocation } };

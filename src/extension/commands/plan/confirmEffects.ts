@@ -9,6 +9,7 @@ import {
   type StreamLoss,
 } from '../../../engine';
 import { escapeInvisible, groupBy } from '../../../engine/helpers';
+import type { EncryptionKeys } from '../../services/storage/encryptionKeys';
 import { countOf, formatFirstNames, formatItemName } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { runPromptSteps } from '../../ui/questions/ask';
@@ -16,6 +17,7 @@ import { showModal } from '../../ui/questions/dialogs';
 import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import { confirmationTexts } from '../../ui/texts/confirmationTexts';
 import { describeLoss, sumLosses } from '../../ui/texts/describeLoss';
+import { ensureSafetyKey } from '../storage/encryptionPrompts';
 
 /** Maximum number of streams listed in the dialog. The plan document shows all of them. */
 const maxListedStreams = 10;
@@ -32,11 +34,12 @@ interface DialogNotes {
 
 /**
  * Shows the effects of a plan that need a confirmation, and has the user type the names of their streams, or their number.
- * Returns undefined if the user cancels.
+ * Prompts for the key of the safety backups first. Returns undefined if the user cancels.
  */
 export async function confirmEffects(
   plan: ConfigurationPlan,
   notes: DialogNotes,
+  keys: EncryptionKeys,
 ): Promise<Pick<ApplyRequest, 'confirmed' | 'backUpFirst'> | undefined> {
   const effects = listConfirmations(plan);
   const confirmed = listNamesToConfirm(plan);
@@ -44,6 +47,9 @@ export async function confirmEffects(
   if (gravest === undefined) return { confirmed };
   const backUpFirst = await showEffects(plan, effects, notes);
   if (backUpFirst === undefined) return undefined;
+  const hasSafetyBackup =
+    effects.some(({ kind }) => kind === 'recreates') || (backUpFirst && listLosingStreams(plan).length > 0);
+  if (hasSafetyBackup && !(await ensureSafetyKey(keys))) return undefined;
   const formatPrompt = (stream: string) => {
     const own = effects.filter((each) => each.stream === stream);
     return t('{0} Type the name of the stream to confirm.', describeEffects(own).join(' '));

@@ -140,7 +140,8 @@ export class Configurations {
         return { plan };
       } catch (thrown) {
         if (!isBackupError(thrown) || thrown.option !== 'backupFirst') throw thrown;
-        return { plan, backupObstacle: messageOf(thrown.cause) };
+        // The confirmation prompts for a missing key.
+        return thrown.code === 'keyRequired' ? { plan } : { plan, backupObstacle: messageOf(thrown.cause) };
       }
     });
   }
