@@ -13,6 +13,7 @@ import { Row } from '../row';
 import { ErrorRow } from '../noteRows';
 import { ConfigurationFolderRow, UndoFolderRow } from './configurationRows';
 import {
+  describeCopyFolders,
   describeDrillFailure,
   formatBackupTimes,
   describeStreamCounts,
@@ -40,6 +41,7 @@ export async function buildBackupRows(
   );
   const now = Date.now();
   const times = await formatBackupTimes(listed, now);
+  const copyFolders = describeCopyFolders(listed);
   const nestedUndoFolders = new Set<ListedBackup>();
   const rows = listed.map((backup) => {
     if (backup.kind === 'partial') return new PartialRow(parent, backup);
@@ -50,11 +52,12 @@ export async function buildBackupRows(
       if (undo !== undefined) nestedUndoFolders.add(undo);
       return new ConfigurationFolderRow(parent, backup, undo, opened);
     }
-    const time = { label: times.get(backup) ?? '', age: backup.time === 0 ? '' : describeAge(backup.time, now) };
-    if (backup.isOverwrittenValues) return new OverwrittenValuesRow(parent, sets, backup, time, opened);
+    const age = backup.time === 0 ? '' : describeAge(backup.time, now);
+    const texts = { time: times.get(backup) ?? '', age, copyFolder: copyFolders.get(backup) };
+    if (backup.isOverwrittenValues) return new OverwrittenValuesRow(parent, sets, backup, texts, opened);
     return backup.kind === 'set'
-      ? new SetRow(parent, sets, backup, time, opened)
-      : new NonSetBackupRow(parent, sets, backup, time, opened);
+      ? new SetRow(parent, sets, backup, texts, opened)
+      : new NonSetBackupRow(parent, sets, backup, texts, opened);
   });
   return rows.flat();
 }
@@ -71,7 +74,7 @@ abstract class BackupRow<Backup extends CompleteBackup> extends Row {
     parent: Row | undefined,
     private readonly sets: BackupSets,
     protected readonly backup: Backup,
-    protected readonly time: { label: string; age: string },
+    protected readonly texts: { time: string; age: string; copyFolder: string | undefined },
     private readonly opened: boolean,
   ) {
     super(parent);
@@ -132,11 +135,11 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
     const name = isRenamed ? basename(path) : isSafetyBackup(this.backup) ? summary.safetyStream : undefined;
     const problem = hasFailedDrill ? t('drill failed') : this.describeProblem();
     const afterLoss = isMarkedAfterLoss(summary) ? t('after loss') : '';
-    const contents = name === undefined ? this.describeContents() : this.time.age;
+    const contents = name === undefined ? this.describeContents() : this.texts.age;
     const { icon, state } = this.describeState(hasFailedDrill);
     return {
-      label: name ?? this.time.label,
-      description: problem === undefined ? joinWithDots(afterLoss, contents) : joinWithDots(problem, afterLoss),
+      label: name ?? this.texts.time,
+      description: joinWithDots(problem, afterLoss, this.texts.copyFolder, problem === undefined ? contents : ''),
       icon,
       state: summary.encryption ? t('encrypted, {0}', state) : state,
     };
@@ -176,7 +179,7 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
     return [
       [t('Context'), context],
       [t('Server'), serverVersion && t('nats-server {0}', serverVersion)],
-      [t('Taken'), `${describeTime(this.backup.time)}, ${this.time.age}`],
+      [t('Taken'), `${describeTime(this.backup.time)}, ${this.texts.age}`],
       [t('Kind'), safetyLabel(safety)],
       [t('Contents'), describeSet(this.backup.summary)],
       [
@@ -198,7 +201,7 @@ class OverwrittenValuesRow extends BackupRow<CompleteBackup> {
   protected labels(): Pick<RowItem, 'label' | 'description' | 'icon' | 'state'> {
     const { condition } = this.backup;
     const damage = condition.state === 'damaged' && { icon: icons.damaged, state: stateNames.damaged };
-    return { label: t('Overwritten values'), description: this.time.age, icon: icons.saved, ...damage };
+    return { label: t('Overwritten values'), description: this.texts.age, icon: icons.saved, ...damage };
   }
 
   protected tooltipLines(): readonly TooltipLine[] {
@@ -224,7 +227,7 @@ const writerLabelByKind: Readonly<Record<NonSetBackupKind, string>> = {
 class NonSetBackupRow extends BackupRow<Exclude<CompleteBackup, { kind: 'set' }>> {
   protected labels(): Pick<RowItem, 'label' | 'description' | 'icon' | 'state'> {
     const { path, condition } = this.backup;
-    const description = condition.state === 'damaged' ? stateNames.damaged : this.time.age;
+    const description = condition.state === 'damaged' ? stateNames.damaged : this.texts.age;
     return { label: basename(path), description, icon: icons[condition.state], state: stateNames[condition.state] };
   }
 

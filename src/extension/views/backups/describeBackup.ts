@@ -1,4 +1,4 @@
-import type { SetSummary, SourceStream } from '../../../engine';
+import { contextFolderName, listSubfolders, type SetSummary, type SourceStream } from '../../../engine';
 import { formatBytes, groupBy, groupDigits, mapYielding } from '../../../engine/helpers';
 import type { ListedBackup } from '../../services/backups/listedBackup';
 import { countOf, describeTime, joinWithDots, formatStreamCount } from '../../ui/format';
@@ -47,6 +47,22 @@ export async function formatBackupTimes(
       ),
     ),
   );
+}
+
+/** Returns the folders that distinguish the copies of a set. A set without a copy, or in its context's folder, has none. */
+export function describeCopyFolders(listed: readonly ListedBackup[]): ReadonlyMap<ListedBackup, string> {
+  const sets = listed.filter((backup) => backup.kind === 'set');
+  const groups = [...groupBy(sets, ({ time, summary }) => `${time} ${summary.context}`).values()];
+  const folders = new Map<ListedBackup, string>();
+  for (const copies of groups.filter(({ length }) => length > 1)) {
+    const subfolders = listSubfolders(copies.map(({ path }) => ({ directory: path })));
+    for (const [index, set] of copies.entries()) {
+      const subfolder = subfolders[index];
+      if (subfolder && subfolder !== contextFolderName(set.summary.context))
+        folders.set(set, t('in folder {0}', subfolder));
+    }
+  }
+  return folders;
 }
 
 /**

@@ -36,7 +36,7 @@ export function assessPrune({ sets }: PruneBackupsResult, approved: ReadonlySet<
 }
 
 /** Returns the folder of each set, relative to the one that contains them all. It distinguishes a set from its copy. */
-export function listSubfolders(sets: readonly PrunedSet[]): string[] {
+export function listSubfolders(sets: readonly Pick<PrunedSet, 'directory'>[]): string[] {
   const folders = sets.map(({ directory }) => parentOf(directory));
   const root = commonAncestor(folders);
   return folders.map((folder) => (isWithin(folder, root) ? folder.slice(root.length).replace(/^[\\/]/, '') : folder));
