@@ -90,6 +90,17 @@ describe('interactive configuration commands', () => {
         assert.doesNotMatch(text, /max_msgs|DISPATCH/);
       });
 
+      it('asks before it overwrites one of two files that define a selected consumer differently', async () => {
+        const copy = 'stream_ORDERS_consumer_copy.json';
+        copyFileSync(sample.path('config', 'stream_ORDERS_consumer_NEW.json'), sample.path('config', copy));
+        sample.editFile(copy, '60000000000', '90000000000');
+        const running = prompts.run('backupConfiguration', row);
+        const text = await prompts.answerDialog(/^Overwrite the files/);
+        await running;
+        assert.match(text, /stream_ORDERS_consumer_copy\.json could not be compared/);
+        assert.match(read('stream_ORDERS_consumer_NEW.json'), /"ack_wait": 60000000000/);
+      });
+
       it('applies only the file of a selected consumer instead', async () => {
         const running = prompts.run('backupConfiguration', row);
         await prompts.answerDialog(/^Overwrite 1 file/, 'Apply Instead…');

@@ -220,9 +220,7 @@ export class ConfigurationBackupPrompts {
     const pairs = comparison.pairs.filter(
       ({ compared }) => compared.state === 'differs' && isInExportScope(compared, request),
     );
-    const fileProblems = comparison.problems
-      .filter(mayBeOverwritten)
-      .filter(({ stream }) => (stream === undefined ? only === undefined : isInExportScope({ stream }, request)));
+    const fileProblems = comparison.problems.filter(mayBeOverwritten);
     const confirmed = { consumerStreams, pairs: comparison.pairs };
     if (pairs.length + fileProblems.length === 0) return confirmed;
     // An apply of the streams would include the edits of the files that were not selected.
