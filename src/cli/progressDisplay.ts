@@ -57,7 +57,7 @@ function formatBar(progress: RunProgress, width: number): string {
   const bar = '#'.repeat(Math.floor(fraction * barWidth)).padEnd(barWidth, '-');
   const figures = [
     secondsLeft > 0 && fraction < 1 && `${formatClock(secondsLeft)} left`,
-    `${streamsDone}/${streamsTotal} streams`,
+    `${streamsDone}/${streamsTotal} ${progress.unit ?? 'stream'}s`,
     total > 0 && formatBytes(bytes),
     bytesPerSecond > 0 && `${formatBytes(Math.round(bytesPerSecond))}/s`,
   ];
@@ -79,7 +79,7 @@ function describeWait({ active }: RunProgress, { reason, seconds, usualSeconds }
 
 function describeProgress(progress: RunProgress): string {
   const { streamsDone, streamsTotal, bytes, total, wait } = progress;
-  const streams = `${streamsDone} of ${countOf(streamsTotal, 'stream')}`;
+  const streams = `${streamsDone} of ${countOf(streamsTotal, progress.unit ?? 'stream')}`;
   if (wait) return `${streams}, ${describeWait(progress, wait)}`;
   return total === 0 ? streams : `${streams}, ${formatBytes(bytes)} of ${formatBytes(total)}`;
 }

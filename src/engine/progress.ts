@@ -85,6 +85,8 @@ export interface RunProgress {
   phase: Phase;
   /** Completed part of the run, from 0 to 1. It is 1 only when all streams are done. Absent if it is unknown. */
   fraction?: number;
+  /** The items that `streamsDone` and `streamsTotal` count. Default: `stream`. */
+  unit?: 'set';
   streamsDone: number;
   streamsTotal: number;
   /** Bytes processed for active and completed streams. */

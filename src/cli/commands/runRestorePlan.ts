@@ -127,7 +127,7 @@ export async function runRestorePlan(
       ...plan.streams.filter((stream) => !changed.includes(stream)),
       { steps: hasExistingStreams || hasUsedStreams ? otherSteps : [] },
       report,
-      { steps: listRemainderSteps(invocation, request, changed, result) },
+      { steps: listRemainderSteps(invocation, request, plan, result) },
       { steps },
     ]),
     result: { plan: summarizedPlan, ...result },
@@ -151,18 +151,23 @@ function createReplaceStep({ source, flags: { before } }: Invocation): NextStep 
 function listRemainderSteps(
   { source, flags }: Invocation,
   { existing }: TargetRequest,
-  changed: readonly PlannedStream[],
+  plan: RestorePlan,
   result: RestoreResult,
 ): NextStep[] {
-  if (flags['from-mirror'] !== undefined || !result.streams.some(isMissingAfterOutage)) return [];
+  const has = (outcome: string) => result.streams.some((each) => each.outcome === outcome);
+  // A canceled repair is finished by the same command.
+  const isCanceledMidway = !plan.isRepair && has('cancelled') && has('restored');
+  if (flags['from-mirror'] !== undefined || !(isCanceledMidway || result.streams.some(isMissingAfterOutage))) return [];
   // No step completes the leftover of a renamed stream, and the same command would fail because of it.
   if (flags['rename-to'] !== undefined && result.streams.some(({ leftBehind }) => leftBehind !== 'nothing')) return [];
   const backups = { ...(source && { source }), ...(flags.before && { before: flags.before }) };
   const step = { kind: 'restore', ...backups, isAlternative: true, goal: 'restore the remaining streams' } as const;
   if (existing === 'fail' || existing === 'skip') return [{ ...step, existing: 'skip' }];
-  const approved = new Set(changed.map(({ name }) => name));
+  const approved = new Set(listChangedStreams(plan).map(({ name }) => name));
   const streams = result.streams.flatMap((each) => {
-    const remains = isMissingAfterOutage(each) || (each.outcome === 'failed' && each.steps === undefined);
+    const remains =
+      isMissingAfterOutage(each) ||
+      (each.outcome !== 'restored' && each.error !== undefined && each.steps === undefined);
     return remains && approved.has(each.restoredAs) ? each.name : [];
   });
   return streams.length === 0 ? [] : [{ ...step, existing, streams }];

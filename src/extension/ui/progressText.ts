@@ -57,7 +57,13 @@ export function describeProgress(progress: RunProgress, idleSeconds = 0): string
     total > 0 ? t('{0} of {1}', formatBytes(bytes), formatBytes(total)) : '',
     bytesPerSecond > 0 ? `${formatBytes(bytesPerSecond)}/s` : '',
     secondsLeft === undefined ? '' : t('{0} left', describeSeconds(secondsLeft)),
-    streamsTotal > 1 ? t('{0} of {1}', groupDigits(streamsDone), countOf(streamsTotal, 'stream')) : '',
+    streamsTotal > 1
+      ? t(
+          '{0} of {1}',
+          groupDigits(streamsDone),
+          progress.unit === 'set' ? countOf(streamsTotal, 'backup') : countOf(streamsTotal, 'stream'),
+        )
+      : '',
     names === '' && phase !== 'flush' ? '' : activity,
   ];
   return sanitizeLine(parts.filter((part) => part !== '').join(' · '));

@@ -47,7 +47,9 @@ export function assessEntryRestore({ bucket, entries, savedIn }: Omit<EntryResto
     differing === 0
       ? `Nothing was changed, because every selected ${noun} already has the content of the backup. If that content is wrong, choose an earlier backup.`
       : `Restored ${share} of bucket ${bucket.name}.${unchanged === 0 ? '' : ` The server already had the backed-up content of ${countOf(unchanged, `other ${noun}`)}.`}`;
-  return createAssessment(statusOf(entries), summary, findings);
+  const status = statusOf(entries);
+  const ending = status === 'cancelled' ? ' The restore was canceled. Repeat it to restore the rest.' : '';
+  return createAssessment(status, summary + ending, findings);
 }
 
 function describeSavedValues(bucket: Bucket, source: string, entries: readonly RestoredEntry[]): Finding {

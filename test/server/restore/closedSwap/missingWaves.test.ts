@@ -37,6 +37,21 @@ describe('the restore of interest streams among ordinary ones', () => {
       const { fenceCounts } = await site.repair(0, undefined, restore);
       assert.ok(fenceCounts.get('S1')! > 0 && fenceCounts.get('S3')! > 0);
     });
+
+    it('prints the command that finishes it after a cancellation @quick', async () => {
+      await site.loseAll(alternating);
+      const { out } = await site.repair(
+        130,
+        (text, child) => {
+          if (/STREAM\.RESTORE\.S[13] \S+ [1-9]/.test(text) && !child.killed) child.kill('SIGINT');
+          return undefined;
+        },
+        restore,
+      );
+      assert.match(out, /To restore the remaining streams, run:\n.* restore --existing skip /);
+      await site.repair(0, undefined, [...restore, '--existing', 'skip']);
+      await site.assertStreams(() => saved);
+    });
   });
 
   describe('in an account that the restore fills', () => {

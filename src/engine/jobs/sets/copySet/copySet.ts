@@ -138,7 +138,7 @@ async function copy(
   const order = chain?.order ?? { awaitOlderFiles: () => Promise.resolve(), list: immediately };
   const onProgress = (copied: number) => {
     const transfer = { bytes: copied, total: bytes, archiveBytes: copied, chunks: 0 };
-    reportProgress(ctx, meter.report({ stream: name, phase: 'copy', ...transfer }));
+    reportProgress(ctx, { ...meter.report({ stream: name, phase: 'copy', ...transfer }), unit: 'set' });
   };
   const { signal } = ctx;
   const copyInWorker = async (some: CopiedFile[], folder: string) => {
@@ -170,7 +170,7 @@ async function copy(
     return { ...buildResult(), wasAlreadyCopied: true };
   }
   await clearEarlierFailures(directory);
-  reportProgress(ctx, meter.end(name));
+  reportProgress(ctx, { ...meter.end(name), unit: 'set' });
   const text = `Copied ${source} to ${directory} and verified every file (${countOf(files.length, 'file')}, ${formatBytes(bytes)})`;
   ctx.emit({ kind: 'message', level: 'info', text, brief: '' });
   return buildResult();
