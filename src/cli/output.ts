@@ -1,5 +1,5 @@
 import { exitCodes, reportError, toPlainError, type Emit, type PlainError, type RunReport } from '../engine';
-import { escapeInvisible, redact, stringifyRedacted } from '../engine/helpers';
+import { escapeInvisible, redact, stringifyRedactedInParts } from '../engine/helpers';
 import { ProgressDisplay } from './progressDisplay';
 import type { Invocation } from './readArguments';
 import { wrapText } from './wrapText';
@@ -37,14 +37,14 @@ export function toErrorOutcome(error: unknown): Outcome {
 }
 
 /** Prints a result to standard output. An error goes to standard error, unless JSON output is requested. */
-export function printOutcome(outcome: Outcome, asJson: boolean): void {
+export async function printOutcome(outcome: Outcome, asJson: boolean): Promise<void> {
   progress.clear();
   const warnings = [...resultWarnings];
   const unlogged = warnings.filter((text) => !loggedProblems.has(text)).map(formatWarning);
   if (outcome.isPrinted) return printLines(process.stderr, unlogged);
   if (asJson) {
     const { status, details, summary, result, error, nextSteps, steps } = outcome;
-    const json = stringifyRedacted({
+    return await printJson({
       exitCode: exitCodes[status],
       status,
       details: [...details, ...planNotes, ...warnings],
@@ -55,9 +55,6 @@ export function printOutcome(outcome: Outcome, asJson: boolean): void {
       nextSteps,
       steps,
     });
-    // JSON allows C1 control characters in strings, but a terminal would act on them.
-    process.stdout.write(`${json.replace(/[\u007f-\u009f]/g, escapeInvisible)}\n`);
-    return;
   }
   if (outcome.error !== undefined) {
     const { code } = outcome.error;
@@ -77,6 +74,17 @@ export function printOutcome(outcome: Outcome, asJson: boolean): void {
   const otherWarnings = warnings.filter((text) => !details.some((line) => line.endsWith(text)));
   const remarks = [...(hasPrintedPlan ? [] : planNotes), ...otherWarnings.map(formatWarning)];
   printLines(process.stdout, [...details, ...remarks, outcome.summary, ...(outcome.nextSteps ?? [])]);
+}
+
+/** Prints a line of JSON, and waits for a slow reader. The entry point handles the errors of standard output. */
+async function printJson(value: object): Promise<void> {
+  let previous = '';
+  for (const part of stringifyRedactedInParts(value)) {
+    if (previous !== '' && (await new Promise((resolve) => process.stdout.write(previous, resolve)))) return;
+    // JSON allows C1 control characters in strings, but a terminal would act on them.
+    previous = part.replace(/[\u007f-\u009f]/g, escapeInvisible);
+  }
+  process.stdout.write(`${previous}\n`);
 }
 
 /** Prints a plan, followed by the notes and warnings so far, so that they are next to the prompt. */

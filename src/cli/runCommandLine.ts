@@ -73,7 +73,7 @@ export async function runCommandLine(args: string[], threads: WorkerThreads): Pr
     outcome = { ...toErrorOutcome(error), ...(nextSteps.length > 0 && { nextSteps }) };
   }
   // Check the raw arguments, so that `--json` also applies if they could not be parsed.
-  printOutcome(outcome, args.includes('--json'));
+  await printOutcome(outcome, args.includes('--json'));
   return exitCodes[outcome.status];
 }
 

@@ -174,6 +174,7 @@ export type {
   BackedUpBucket,
   BucketPlace,
   EntryRestorePlan,
+  LazyEntryRestorePlan,
   EntryToRestore,
   LiveBucket,
 } from './jobs/entries/bucketRequests';

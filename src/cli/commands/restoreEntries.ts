@@ -8,10 +8,10 @@ import {
   planSelectedEntries,
   predictEntryRestore,
   type Bucket,
-  type EntryRestorePlan,
+  type LazyEntryRestorePlan,
   type OperationContext,
 } from '../../engine';
-import { bucketOf, countOf, entryNounOf, onlyNamedStreamOf } from '../../engine/helpers';
+import { bucketOf, countOf, entryNounOf, filterLazily, onlyNamedStreamOf } from '../../engine/helpers';
 import { readBeforeTime } from '../applyAsOf';
 import { approvePlan } from '../approvePlan';
 import { assertUsableSafetyLocation, findSafetyLocation } from '../locations';
@@ -60,7 +60,7 @@ function readBucket(invocation: Invocation): Bucket {
 async function runPlan(
   invocation: Invocation,
   client: BucketClient,
-  plan: EntryRestorePlan,
+  plan: LazyEntryRestorePlan,
   safetyFolder: string,
   ctx: OperationContext,
 ): Promise<Outcome> {
@@ -73,18 +73,20 @@ async function runPlan(
     ...warnings,
   ];
   const planned = { source, plan: entries, warnings };
-  const predicted = predictEntryRestore(bucket, entries);
-  const writes = entries.filter(isEntryWrite);
+  const writes = filterLazily(entries, isEntryWrite);
   const count = countOf(writes.length, entryNounOf(bucket));
-  if (writes.some(({ action }) => action === 'overwrite'))
+  if (filterLazily(writes, ({ action }) => action === 'overwrite').length > 0)
     await assertUsableSafetyLocation(invocation, { location: safetyFolder, context: settings.context }, false);
   if (invocation.flags['dry-run']) {
     const summary = `Dry run: ${count} would be restored. Nothing was changed.`;
+    const predicted = predictEntryRestore(bucket, entries);
     const { status } = assessEntryRestore(predicted);
     return { status, details: lines, summary, result: { ...planned, ...predicted, entries: [] } };
   }
-  if (writes.length === 0)
+  if (writes.length === 0) {
+    const predicted = predictEntryRestore(bucket, entries);
     return { ...assessEntryRestore(predicted), details: lines, result: { ...planned, ...predicted } };
+  }
   await approvePlan(invocation, { lines, question: `Restore ${count} into ${settings.context}?` }, ctx.signal);
   const result = await client.restore(plan, { safetyFolder }, ctx);
   return { ...assessEntryRestore(result), result: { ...planned, ...result } };

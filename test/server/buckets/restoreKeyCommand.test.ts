@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { existsSync, writeFileSync } from 'node:fs';
-import type { Bucket, EntryRestoreResult } from '../../../src/engine';
+import type { Bucket, EntryRestoreResult, PlannedEntry } from '../../../src/engine';
 import { streamNameOf } from '../../../src/engine/helpers';
 import { useBuckets } from '../../support/engine/useBuckets';
 import { useTool } from '../../support/engine/useTool';
@@ -31,6 +31,34 @@ eachServerTiered('restore --key', (server) => {
     await write(bucket, { 'db.url': 'wrong', 'db.user': undefined, 'db.pool': 'added', 'old.db.url': 'second' });
     return bucket;
   }
+
+  it('reports the revisions of each key if the keys fill several batches @full', async () => {
+    const bucket = await create('kv');
+    const keys = Array.from({ length: 2100 }, (_, index) => `k${String(index).padStart(4, '0')}`);
+    const putAll = (names: string[], prefix: string) =>
+      withClient(server().url, (nc) =>
+        Promise.all(names.map((key) => nc.jetstream().publish(`$KV.${bucket.name}.${key}`, prefix + key))),
+      );
+    await putAll(keys.toReversed(), 'good ');
+    await backUp(bucket);
+    await putAll(keys.slice(1), 'bad ');
+    const { result } = await restore(0, bucket, '--key', '*');
+    const { plan, entries } = result as EntryRestoreResult & { plan: PlannedEntry[] };
+    assert.deepEqual(
+      plan.map(({ name, action, backup, server: live }) => [name, action, backup?.revision, live?.revision]),
+      keys.map((name, index) => [name, index === 0 ? 'none' : 'overwrite', `${2100 - index}`, `${2100 + index}`]),
+    );
+    // The keys are written in the order of the backup.
+    assert.deepEqual(
+      entries,
+      keys.map((name, index) =>
+        index === 0
+          ? { name, outcome: 'unchanged' }
+          : { name, outcome: 'restored', revision: `${6299 - index}`, overwritten: `${2100 + index}` },
+      ),
+    );
+    assert.deepEqual(await getKeys(bucket, 'k0001', 'k2099'), ['good k0001', 'good k2099']);
+  });
 
   it('restores only the matching keys, after saving the values that it overwrites @quick', async () => {
     const bucket = await createDamagedBucket();

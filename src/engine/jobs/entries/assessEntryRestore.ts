@@ -2,6 +2,7 @@ import type { Bucket } from '../../model';
 import type { BucketEntry, EntryRestoreResult, PlannedEntry, RestoredEntry } from '../../results/bucketResults';
 import { entryNounOf, streamNameOf } from '../../util/bucketNames';
 import { groupBy } from '../../util/groupBy';
+import { filterLazily, type LazyList } from '../../util/lazyList';
 import { countOf, formatBytes, joinFirstNames } from '../../util/text/format';
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
 import type { RunStatus } from '../run/exitCodes';
@@ -17,8 +18,8 @@ export function isEntryWrite({ action }: PlannedEntry): boolean {
 }
 
 /** Returns the result that a plan has if every write succeeds. For a plan without writes, that is its real result. */
-export function predictEntryRestore(bucket: Bucket, planned: readonly PlannedEntry[]): EntryRestoreResult {
-  const entries = planned.map(({ name, action, error }) => ({
+export function predictEntryRestore(bucket: Bucket, planned: LazyList<PlannedEntry>): EntryRestoreResult {
+  const entries = Array.from(planned, ({ name, action, error }) => ({
     name,
     outcome: outcomesByAction[action],
     ...(error && { error }),
@@ -85,16 +86,18 @@ function describeFailures(
 }
 
 /** Returns the lines that describe the entries of a plan. They never contain a value, which may be a secret. */
-export function describePlannedEntries(bucket: Bucket, entries: readonly PlannedEntry[]): string[] {
+export function describePlannedEntries(bucket: Bucket, entries: LazyList<PlannedEntry>): string[] {
   const noun = entryNounOf(bucket);
-  const byAction = groupBy(entries, ({ action }) => action);
+  const select = (action: PlannedEntry['action']) => filterLazily(entries, (entry) => entry.action === action);
   const lines = (['reject', 'overwrite', 'create'] as const).flatMap((action) => {
-    const matching = byAction.get(action) ?? [];
-    const listed = matching.slice(0, maxListedEntries).map(describePlannedEntry);
+    const matching = select(action);
+    const listed = Array.from({ length: Math.min(matching.length, maxListedEntries) }, (_, index) =>
+      describePlannedEntry(matching.at(index)!),
+    );
     const omitted = matching.length - listed.length;
     return omitted === 0 ? listed : [...listed, `${action} ${countOf(omitted, `more ${noun}`)}`];
   });
-  const skipped = byAction.get('none')?.length ?? 0;
+  const skipped = select('none').length;
   return skipped === 0 ? lines : [...lines, `skip ${countOf(skipped, noun)} that the server already has`];
 }
 

@@ -27,6 +27,7 @@ import type {
   EntryRestoreOptions,
   EntryRestorePlan,
   EntryRestoreRequest,
+  LazyEntryRestorePlan,
   LiveBucket,
   MatchingEntries,
 } from './bucketRequests';
@@ -132,7 +133,13 @@ export class BucketClient {
    *
    * @throws BackupError `notSupported` if the bucket is sealed, is a mirror, or accepts no writes for another reason
    */
-  planRestore(request: EntryRestoreRequest, ctx: OperationContext): Promise<EntryRestorePlan> {
+  async planRestore(request: EntryRestoreRequest, ctx: OperationContext): Promise<EntryRestorePlan> {
+    const plan = await this.planLazyRestore(request, ctx);
+    return { ...plan, entries: [...plan.entries] };
+  }
+
+  /** Works like {@link planRestore}, but keeps the plan's entries packed. */
+  planLazyRestore(request: EntryRestoreRequest, ctx: OperationContext): Promise<LazyEntryRestorePlan> {
     return this.start(request, ctx, (run) => planEntryRestore(request, run));
   }
 
@@ -142,7 +149,11 @@ export class BucketClient {
    * @throws BackupError only if nothing was written, for example `readOnlyContext`, or `changedMeanwhile` for another
    * server or a fresh bucket
    */
-  restore(plan: EntryRestorePlan, options: EntryRestoreOptions, ctx: OperationContext): Promise<EntryRestoreResult> {
+  restore(
+    plan: LazyEntryRestorePlan,
+    options: EntryRestoreOptions,
+    ctx: OperationContext,
+  ): Promise<EntryRestoreResult> {
     return this.start(plan.request, ctx, (run) => runEntryRestore(plan, options, run));
   }
 

@@ -1,6 +1,7 @@
 import type { ContextBackups } from '../../catalog/readLocation';
 import type { Bucket, ConnectionSettings } from '../../model';
 import type { BucketEntry, EntrySelector, PlannedEntry } from '../../results/bucketResults';
+import type { LazyList } from '../../util/lazyList';
 import type { KnownServer } from '../server/knownServer';
 
 /** A bucket on a server. */
@@ -68,14 +69,19 @@ export interface EntryRestoreRequest extends LiveBucket {
   entries: readonly EntryToRestore[];
 }
 
-export interface EntryRestorePlan {
+/** A plan whose entries are created each time they are read, because a million of them would take 400 MB. */
+export interface LazyEntryRestorePlan {
   request: EntryRestoreRequest;
   /** The server that the plan applies to. */
   server: KnownServer;
   /** One item for each requested entry, in the request's order. */
-  entries: PlannedEntry[];
+  entries: LazyList<PlannedEntry>;
   /** Consequences to show before the user confirms. */
   warnings: string[];
+}
+
+export interface EntryRestorePlan extends LazyEntryRestorePlan {
+  entries: PlannedEntry[];
 }
 
 export interface EntryRestoreOptions {

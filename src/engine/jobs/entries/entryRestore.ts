@@ -3,28 +3,32 @@ import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { connectServer } from '../../nats/connection/connect';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { EntryRestoreResult, PlannedEntry, RestoredEntry } from '../../results/bucketResults';
+import { packPlan, unpackPlan, unpackResult } from '../../transfer/entries/restore/packedEntries';
 import { readBucketInfo } from '../../transfer/entries/serverBucket';
 import { WorkerAbandonedError } from '../../transfer/threads/workerPool';
+import { selectIndexes } from '../../util/lazyList';
 import { assertStaysEncrypted } from '../run/assertStaysEncrypted';
 import { identifyServer, type KnownServer } from '../server/knownServer';
 import { withApi } from '../server/withApi';
-import type { EntryRestoreOptions, EntryRestorePlan, EntryRestoreRequest, LiveBucket } from './bucketRequests';
+import type { EntryRestoreOptions, EntryRestoreRequest, LazyEntryRestorePlan, LiveBucket } from './bucketRequests';
 import { findBucketArchive, serverOf, taskBaseOf, type BucketRun } from './bucketRun';
 import { overwrittenFolderOf } from './readEntryHistory';
 
 /** Plans the restore of keys or objects. See `BucketClient.planRestore`. */
-export async function planEntryRestore(request: EntryRestoreRequest, run: BucketRun): Promise<EntryRestorePlan> {
+export async function planEntryRestore(request: EntryRestoreRequest, run: BucketRun): Promise<LazyEntryRestorePlan> {
   const { bucket, entries } = request;
-  assertDistinctNames(entries.map(({ name }) => name));
+  const names = entries.map(({ name }) => name);
+  assertDistinctNames(names);
   const archive = await findArchive(request, run);
   const server = await identifyBucketServer(request, run.signal);
   const task = { ...taskBaseOf(bucket), ...archive, server: serverOf(request), entries };
-  return { request, server, ...(await run.runTask({ kind: 'planEntries', ...task })) };
+  const { plan, warnings } = await run.runTask({ kind: 'planEntries', ...task });
+  return { request, server, entries: unpackPlan(plan, names), warnings };
 }
 
 /** Runs a plan. See `BucketClient.restore`. */
 export async function runEntryRestore(
-  { request, server, entries }: EntryRestorePlan,
+  { request, server, entries }: LazyEntryRestorePlan,
   { safetyFolder }: EntryRestoreOptions,
   run: BucketRun,
 ): Promise<EntryRestoreResult> {
@@ -33,7 +37,7 @@ export async function runEntryRestore(
   const { bucket, settings } = request;
   assertWritable(settings);
   const base = taskBaseOf(bucket);
-  const streams = entries.some(({ action }) => action === 'overwrite') ? [base.stream] : [];
+  const streams = selectIndexes(entries, ({ action }) => action === 'overwrite').length > 0 ? [base.stream] : [];
   await assertStaysEncrypted(
     { context: settings.context, streams, location: safetyFolder, purpose: 'safetyBackup' },
     run,
@@ -43,12 +47,19 @@ export async function runEntryRestore(
   await withApi({ settings, server }, signal, () => Promise.resolve());
   const created = server.created.get(base.stream) ?? '';
   const overwrittenFolder = overwrittenFolderOf(safetyFolder, settings.context);
-  const task = { ...base, ...archive, server: serverOf(request), created, entries, overwrittenFolder };
-  const result = await runTask({ kind: 'restoreEntries', ...task }).catch((thrown: unknown) => {
-    const error = toBackupError(thrown);
-    if (!isProcessFailure(error.code) && !(error.cause instanceof WorkerAbandonedError)) throw error;
-    return { entries: entries.map((planned) => toUnknownResult(planned, error, overwrittenFolder)) };
-  });
+  const packed = { names: Array.from(entries, ({ name }) => name), plan: packPlan(entries) };
+  const task = { ...base, ...archive, server: serverOf(request), created, ...packed, overwrittenFolder };
+  const result = await runTask({ kind: 'restoreEntries', ...task }).then(
+    ({ results, ...rest }) => ({
+      entries: Array.from(entries, (planned, index) => unpackResult(results, index, planned)),
+      ...rest,
+    }),
+    (thrown: unknown) => {
+      const error = toBackupError(thrown);
+      if (!isProcessFailure(error.code) && !(error.cause instanceof WorkerAbandonedError)) throw error;
+      return { entries: Array.from(entries, (planned) => toUnknownResult(planned, error, overwrittenFolder)) };
+    },
+  );
   const problems = new Set(
     result.entries.flatMap(({ error }) => (error?.code === 'cancelled' ? [] : (error?.message ?? []))),
   );

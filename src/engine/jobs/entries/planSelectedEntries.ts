@@ -4,9 +4,10 @@ import { readLocation } from '../../catalog/readLocation';
 import { BackupError } from '../../errors';
 import type { NextStep } from '../../nextStep';
 import { streamNameOf } from '../../util/bucketNames';
+import { filterLazily, mapLazily } from '../../util/lazyList';
 import type { OperationContext } from '../run/operationContext';
 import type { BucketClient } from './bucketClient';
-import type { EntryRestorePlan, LiveBucket, MatchingEntries } from './bucketRequests';
+import type { LazyEntryRestorePlan, LiveBucket, MatchingEntries } from './bucketRequests';
 
 /** Maximum number of entries that a step names. For more, it repeats the user's selection. */
 const maxNamedEntries = 10;
@@ -24,7 +25,7 @@ export async function planSelectedEntries(
   client: BucketClient,
   { from, keys, revision, ...target }: EntrySelection,
   ctx: OperationContext,
-): Promise<{ plan: EntryRestorePlan; steps: NextStep[] }> {
+): Promise<{ plan: LazyEntryRestorePlan; steps: NextStep[] }> {
   const { source, cautions, catalog } = await chooseBackup(from, streamNameOf(target.bucket), ctx.signal);
   const matching = await client.findMatching({ source, bucket: target.bucket }, keys, ctx);
   if (revision !== undefined && matching.names.length > 1)
@@ -32,8 +33,8 @@ export async function planSelectedEntries(
       'invalidOption',
       '--revision needs exactly one key or object. Name it with --key. See --help.',
     );
-  const entries = matching.names.map((name) => ({ name, ...(revision !== undefined && { revision }) }));
-  const plan = await client.planRestore({ ...target, source, entries }, ctx);
+  const entries = matching.names.map((name) => (revision === undefined ? { name } : { name, revision }));
+  const plan = await client.planLazyRestore({ ...target, source, entries }, ctx);
   const warnings = [...cautions, ...matching.notes, ...plan.warnings];
   return { plan: { ...plan, warnings }, steps: catalog ? suggestEarlierBackup(catalog, plan, matching) : [] };
 }
@@ -62,13 +63,16 @@ async function chooseBackup(
  */
 function suggestEarlierBackup(
   catalog: Catalog,
-  { request, entries }: EntryRestorePlan,
+  { request, entries }: LazyEntryRestorePlan,
   { selection, deleted }: MatchingEntries,
 ): NextStep[] {
   const stream = streamNameOf(request.bucket);
-  const saved = entries.flatMap(({ backup }) => backup ?? []);
-  const isUnchanged = entries.every(({ action }) => action === 'none');
-  const suspects = [...saved.filter(({ state }) => isUnchanged || state !== 'present'), ...deleted];
+  const isUnchanged = filterLazily(entries, ({ action }) => action !== 'none').length === 0;
+  const saved = filterLazily(
+    entries,
+    ({ backup }) => backup !== undefined && (isUnchanged || backup.state !== 'present'),
+  );
+  const suspects = [...mapLazily(saved, ({ backup }) => backup!), ...deleted];
   const changedAt = suspects.reduce((newest, { time }) => Math.max(newest, Date.parse(time)), 0);
   const history = catalog.histories.get(stream);
   // A revision can be newer than the start of the backup that has it.

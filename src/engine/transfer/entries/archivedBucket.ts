@@ -5,11 +5,11 @@ import { hashTokens } from '../../archive/messages/subjectBloomFilter';
 import type { Bucket } from '../../model';
 import type { RawMessage } from '../../nats/messages/storedMessages';
 import { countLeading } from '../../util/countLeading';
-import { groupBy } from '../../util/groupBy';
+import { sortBySequence, type LazyList } from '../../util/lazyList';
 import { formatNanosecondTime } from '../../util/serverTime';
 import { createSubjectMatcher } from '../../util/subjectFilter';
 import { BucketSubjects } from './bucketSubjects';
-import type { BucketSource, IdBatch, MessageRequest } from './revisions';
+import type { BucketSource, IdBatch, MessageRequest, RequestedMessage } from './revisions';
 
 /** A verified archive. */
 export interface OpenArchive {
@@ -46,14 +46,22 @@ export class ArchivedBucket implements BucketSource {
     return [{ ids: this.table.ids, isLast: true }];
   }
 
-  async *readEntries(requests: readonly MessageRequest[]): AsyncGenerator<RawMessage, void> {
-    const bySequence = groupBy(requests, ({ id, seq }) => seq ?? this.table.findLatestSequence(id));
-    const sequences = BigUint64Array.from([...bySequence.keys()].filter((seq) => seq !== undefined));
-    yield* this.readMatches(
-      findSectionsWithSequences(this.archive.index, sequences),
-      (record) =>
-        bySequence.get(record.seq)?.some(({ id }) => this.subjects.subjectOf(id) === subjectOf(record)) === true,
-    );
+  async *readEntries(requests: LazyList<MessageRequest>): AsyncGenerator<RequestedMessage, void> {
+    // No message has the sequence 0.
+    const sequenceOf = ({ id, seq }: MessageRequest) => seq ?? this.table.findLatestSequence(id) ?? 0n;
+    const { order, sequences } = sortBySequence(requests, sequenceOf);
+    const { index: archiveIndex, bytes } = this.archive;
+    let at = 0;
+    for await (const batch of readMessages(archiveIndex, bytes, findSectionsWithSequences(archiveIndex, sequences))) {
+      for (const record of batch) {
+        for (const { seq } = record; at < order.length && sequences[order[at]!]! <= seq; at++) {
+          const index = order[at]!;
+          const request = requests.at(index)!;
+          if (sequenceOf(request) === seq && this.subjects.subjectOf(request.id) === subjectOf(record))
+            yield Object.assign(toRawMessage(record), { index });
+        }
+      }
+    }
   }
 
   readSubject(subject: string): AsyncGenerator<RawMessage, void> {
@@ -80,13 +88,15 @@ export class ArchivedBucket implements BucketSource {
     isMatch: (record: MessageRecord) => boolean,
   ): AsyncGenerator<RawMessage, void> {
     for await (const batch of readMessages(this.archive.index, this.archive.bytes, sections)) {
-      for (const record of batch.filter(isMatch)) {
-        // Copy the record, because the next batch reuses its memory.
-        const { seq, nanoseconds, headers, body } = record.with();
-        yield { seq, time: formatNanosecondTime(nanoseconds), subject: subjectOf(record), headers, body };
-      }
+      for (const record of batch.filter(isMatch)) yield toRawMessage(record);
     }
   }
+}
+
+function toRawMessage(record: MessageRecord): RawMessage {
+  // Copy the record, because the next batch reuses its memory.
+  const { seq, nanoseconds, headers, body } = record.with();
+  return { seq, time: formatNanosecondTime(nanoseconds), subject: subjectOf(record), headers, body };
 }
 
 function subjectOf({ bytes, subjectAt, subjectSize }: MessageRecord): string {

@@ -1,5 +1,6 @@
 import { compareNames } from '../../nats/api/jetstreamApi';
 import type { BucketEntry } from '../../results/bucketResults';
+import { mapLazily } from '../../util/lazyList';
 import { matchesPattern } from '../../util/streamSelection';
 import type { BucketResultsByKind } from '../threads/bucketTasks';
 import type { ArchivedBucket } from './archivedBucket';
@@ -14,11 +15,12 @@ export async function matchEntries(
   const deleted: BucketEntry[] = [];
   // Only its metadata has the certain name of an object.
   const acceptsId = (id: string) => backup.bucket.kind !== 'kv' || matchesPattern(id, pattern);
-  const requests = backup.table.ids.filter(acceptsId).map((id) => ({ id }));
-  for await (const message of backup.readEntries(requests)) {
+  const ids = backup.table.ids.filter(acceptsId);
+  for await (const message of backup.readEntries(mapLazily(ids, (id) => ({ id })))) {
     const { entry } = toRevision(backup, message);
     if (!matchesPattern(entry.name, pattern)) continue;
-    if (entry.state === 'present') presentNames.push(entry.name);
+    // The table already holds the name of a key, which saves a copy.
+    if (entry.state === 'present') presentNames.push(backup.bucket.kind === 'kv' ? ids[message.index]! : entry.name);
     else deleted.push(entry);
   }
   return {

@@ -6,6 +6,7 @@ import { objectOf, textOf } from '../../nats/api/replies';
 import type { RawMessage } from '../../nats/messages/storedMessages';
 import type { BucketEntry, EntrySelector, EntryState } from '../../results/bucketResults';
 import { entryNounOf } from '../../util/bucketNames';
+import type { LazyList } from '../../util/lazyList';
 import { readMessageHeaders } from '../../util/messageHeaders';
 import { normalizeTime } from '../../util/serverTime';
 import type { BucketSubjects } from './bucketSubjects';
@@ -18,6 +19,9 @@ export interface MessageRequest {
   /** Likely size of the value. A server gets more concurrent requests for values that are expected to be small. */
   expectedBytes?: number | undefined;
 }
+
+/** A message, with the position of its request in the list of requests. */
+export type RequestedMessage = RawMessage & { index: number };
 
 /** A part of the list of a bucket's entries. */
 export interface IdBatch {
@@ -38,7 +42,7 @@ export interface BucketSource {
    */
   listIds(pattern: string): AsyncIterable<IdBatch> | Iterable<IdBatch>;
   /** Yields the requested messages that exist, in any order. */
-  readEntries(requests: readonly MessageRequest[]): AsyncIterable<RawMessage>;
+  readEntries(requests: LazyList<MessageRequest>): AsyncIterable<RequestedMessage>;
   /** Yields all messages on a subject in sequence order. */
   readSubject(subject: string): AsyncIterable<RawMessage>;
 }
@@ -141,10 +145,11 @@ export async function readRevisions(
  */
 export async function findIds(
   source: BucketSource,
-  selectors: readonly EntrySelector[],
+  selectors: Iterable<EntrySelector>,
 ): Promise<(name: string) => string> {
-  const { subjects } = source;
-  const requests = selectors.flatMap(({ name, revision }) => {
+  const { subjects, bucket } = source;
+  if (bucket.kind === 'kv') return (name) => name;
+  const requests = [...selectors].flatMap(({ name, revision }) => {
     const ids = subjects.idsOfName(name);
     return ids.length > 1 ? ids.map((id) => ({ id, seq: revision })) : [];
   });

@@ -5,7 +5,8 @@ import { canReadMessages, describeUnreadable } from '../../nats/api/leafNodeLimi
 import { readLastRawMessage, readNextRawMessage, type RawMessage } from '../../nats/messages/storedMessages';
 import { listSubjects } from '../../nats/api/streamDetails';
 import { streamNameOf } from '../../util/bucketNames';
-import type { BucketSource, IdBatch, MessageRequest } from './revisions';
+import type { LazyList } from '../../util/lazyList';
+import type { BucketSource, IdBatch, MessageRequest, RequestedMessage } from './revisions';
 import { BucketSubjects } from './bucketSubjects';
 
 /** Maximum number of requests in flight. */
@@ -63,14 +64,14 @@ export class ServerBucket implements BucketSource {
   }
 
   /** Keeps a window of requests in flight, and yields the messages in the order of the requests. */
-  async *readEntries(requests: readonly MessageRequest[]): AsyncGenerator<RawMessage, void> {
+  async *readEntries(requests: LazyList<MessageRequest>): AsyncGenerator<RequestedMessage, void> {
     const inFlight: { bytes: number; reply: Promise<RawMessage | undefined> }[] = [];
     let bytesInFlight = 0;
     for (let at = 0; at < requests.length || inFlight.length > 0;) {
       // Requests that start together share one write to the socket.
       const shouldRefill = inFlight.length <= 0.75 * this.readWidth;
       for (; shouldRefill && at < requests.length && inFlight.length < this.readWidth; at++) {
-        const request = requests[at]!;
+        const request = requests.at(at)!;
         // An object's size says nothing about its metadata message.
         const bytes = (this.bucket.kind === 'kv' ? request.expectedBytes : undefined) ?? unknownMessageBytes;
         if (inFlight.length > 0 && bytesInFlight + bytes > maxInFlightBytes) break;
@@ -80,11 +81,12 @@ export class ServerBucket implements BucketSource {
         inFlight.push({ bytes, reply });
         bytesInFlight += bytes;
       }
+      const index = at - inFlight.length;
       const { bytes, reply } = inFlight.shift()!;
       const message = await reply;
       bytesInFlight -= bytes;
       this.readWidth = limitWidth(this.readWidth + 1, message?.body.length ?? 0);
-      if (message !== undefined) yield message;
+      if (message !== undefined) yield Object.assign(message, { index });
     }
   }
 

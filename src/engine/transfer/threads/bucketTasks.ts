@@ -4,9 +4,9 @@ import type {
   BucketEntry,
   EntryPage,
   EntryQuery,
-  EntryRestoreResult,
   EntrySelector,
   PlannedEntry,
+  RestoredEntry,
 } from '../../results/bucketResults';
 import type { MergeReport } from '../../results/runResults';
 
@@ -23,6 +23,30 @@ export interface BucketArchive<Verification> {
   source: string;
   /** The verification to run before the archive is first read. */
   archive: Verification;
+}
+
+/**
+ * The entries of a plan without their names, in the form that threads exchange and a worker keeps. A key takes 51 bytes,
+ * while a structured clone of its `PlannedEntry` takes 600.
+ */
+export interface PackedPlan {
+  records: DataView;
+  /** The entries that do not fit a record, such as objects and rejected keys, by index. */
+  others: Map<number, PlannedEntry>;
+}
+
+export type WriteResult = Omit<RestoredEntry, 'name' | 'overwritten'>;
+
+/** The results of a plan's entries, by index. */
+export interface PackedResults {
+  /** 1 for an entry that has a result. */
+  finished: Uint8Array;
+  /** The new revision of each restored entry. */
+  revisions: BigUint64Array;
+  /** The results that have an error or a warning. */
+  problems: Map<number, WriteResult>;
+  /** The result of the unfinished entries. */
+  remainder: WriteResult;
 }
 
 /** The operations on a bucket, each with its inputs. */
@@ -62,7 +86,9 @@ type BucketAction<Verification> =
       server: BucketServer;
       /** Creation time of the stream that the plan was created for. */
       created: string;
-      entries: readonly PlannedEntry[];
+      /** The names of the plan's entries. */
+      names: readonly string[];
+      plan: PackedPlan;
       /** Absolute path of the folder in which a subfolder is created for the overwritten values. */
       overwrittenFolder: string;
     };
@@ -81,7 +107,7 @@ export interface BucketResultsByKind {
   readEntry: BucketEntry;
   listRevisions: BucketEntry[];
   compareBucket: BucketComparison;
-  planEntries: { entries: PlannedEntry[]; warnings: string[] };
-  planBucketMerge: BucketResultsByKind['planEntries'] & { report: MergeReport };
-  restoreEntries: Pick<EntryRestoreResult, 'entries' | 'savedIn'>;
+  planEntries: { plan: PackedPlan; warnings: string[] };
+  planBucketMerge: { entries: PlannedEntry[]; warnings: string[]; report: MergeReport };
+  restoreEntries: { results: PackedResults; savedIn?: string };
 }

@@ -1,5 +1,9 @@
 import { isSecretFieldName, redact, redactName } from '../../redact';
 import { isObject } from '../isObject';
+import { ComputedList, type LazyList } from '../lazyList';
+
+/** Maximum number of a list's items in one part of a text. */
+const itemsPerPart = 256;
 
 /**
  * Serializes a result as JSON with secrets redacted. Each value is redacted separately, because redacting the final
@@ -14,6 +18,33 @@ export function stringifyRedacted(result: unknown, shortenArray = (list: unknown
     if (Array.isArray(value)) return shortenArray(value);
     return isObject(value) ? withoutNamedSecrets(value) : value;
   });
+}
+
+/** Yields the text of {@link stringifyRedacted} in parts, because a million keys would need a string of 400 MB. */
+export function* stringifyRedactedInParts(value: unknown): Generator<string, void> {
+  if (isLongList(value)) {
+    for (let start = 0; start < value.length; start += itemsPerPart) {
+      const length = Math.min(itemsPerPart, value.length - start);
+      const items = Array.from({ length }, (_, offset) => value.at(start + offset));
+      yield (start === 0 ? '[' : ',') + stringifyRedacted(items).slice(1, -1);
+    }
+    yield ']';
+  } else if (isObject(value) && hasLongList(value)) {
+    const properties = Object.entries(withoutNamedSecrets(value)).filter(([, each]) => each !== undefined);
+    for (const [index, [name, each]] of properties.entries()) {
+      yield `${index === 0 ? '{' : ','}${JSON.stringify(name)}:`;
+      yield* stringifyRedactedInParts(each);
+    }
+    yield '}';
+  } else yield stringifyRedacted(value);
+}
+
+function isLongList(value: unknown): value is LazyList<unknown> {
+  return (Array.isArray(value) || value instanceof ComputedList) && value.length > itemsPerPart;
+}
+
+function hasLongList(value: unknown): boolean {
+  return isLongList(value) || (isObject(value) && Object.values(value).some(hasLongList));
 }
 
 /**

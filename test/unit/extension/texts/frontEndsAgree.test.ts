@@ -42,7 +42,7 @@ function printAsTool(report: RunReport) {
   let printed = '';
   process.stdout.write = (text) => Boolean((printed += String(text)));
   try {
-    printOutcome({ ...report, result: {} }, true);
+    void printOutcome({ ...report, result: {} }, true);
   } finally {
     process.stdout.write = write;
   }

@@ -17,11 +17,10 @@ import {
   type HashedRevision,
 } from '../revisions';
 import type { TaskContext } from '../taskContext';
-import { planEntries } from './planEntries';
+import { unpackPlan } from './packedEntries';
+import { keysPerBatch, planEntries } from './planEntries';
 import { ttlHeader, type WritableBucket } from './writableBucket';
 
-/** Number of entries that are requested from the server together. */
-const batchSize = 2048;
 const maxListedNames = 10;
 
 interface MergeOptions {
@@ -82,19 +81,20 @@ export async function planBucketMerge(
     for (const saved of batch.splice(0)) classify(saved, live.get(saved.id));
   };
   for await (const message of backup.readLatest(() => true)) {
-    if (batch.push(toHashedRevision(backup, message)) === batchSize) await classifyBatch();
+    if (batch.push(toHashedRevision(backup, message)) === keysPerBatch) await classifyBatch();
   }
   await classifyBatch();
-  const plan = await planEntries(
+  const names = [...candidates.keys()];
+  const { plan, warnings } = await planEntries(
     backup,
     target,
-    [...candidates.keys()].map((name) => ({ name })),
+    names.map((name) => ({ name })),
     context,
     // An object can have metadata under several IDs, of which the plan chooses one.
     backup.bucket.kind === 'kv' ? known : undefined,
   );
   // A client may have written an entry since it was classified.
-  const entries = plan.entries.filter(
+  const entries = [...unpackPlan(plan, names)].filter(
     ({ name, action, server: live }) =>
       action !== 'none' && (live === undefined || live.revision === candidates.get(name)),
   );
@@ -110,7 +110,7 @@ export async function planBucketMerge(
     undeletedNames: [...undeleted].filter((name) => !candidates.has(name)),
     redelivered: 0,
   };
-  return { entries, warnings: plan.warnings, report };
+  return { entries, warnings, report };
 }
 
 function createRevisionFilter(

@@ -2,6 +2,7 @@ import { BackupError, toPlainError } from '../../../errors';
 import { measureMessage } from '../../../nats/messages/publishToStream';
 import type { EntrySelector, PlannedEntry } from '../../../results/bucketResults';
 import { inParallel } from '../../../util/async/inParallel';
+import { mapLazily, type LazyList } from '../../../util/lazyList';
 import { countOf, joinNames } from '../../../util/text/format';
 import type { BucketResultsByKind } from '../../threads/bucketTasks';
 import { forEachObject } from '../objectLimits';
@@ -11,14 +12,33 @@ import {
   describeEntry,
   findIds,
   haveSameContent,
+  headerOf,
   readRevisions,
+  toHashedRevision,
   type BucketSource,
   type HashedRevision,
+  type MessageRequest,
 } from '../revisions';
 import type { ServerBucket } from '../serverBucket';
 import { trackProgress, type TaskContext } from '../taskContext';
 import { canEvict, reserveCapacity, type Usage } from './bucketCapacity';
+import { createPackedPlan, packEntry } from './packedEntries';
 import { buildEntryHeaders, entryChangedError, ttlHeader, type WritableBucket } from './writableBucket';
+
+/** Number of keys whose revisions are in memory together. */
+export const keysPerBatch = 2048;
+
+/** The index of a requested entry, and its revision in the backup. */
+type SavedEntry = [index: number, saved: HashedRevision | undefined];
+
+/** The facts about the planned writes that need a warning. */
+interface WriteTally {
+  writes: number;
+  links: number;
+  withTtl: number;
+  /** Names of the keys whose current values could not be written again. */
+  irreversible: string[];
+}
 
 type RequestedEntry = EntrySelector & { expectedRevision?: bigint };
 
@@ -36,25 +56,17 @@ export async function planEntries(
 ): Promise<BucketResultsByKind['planEntries']> {
   const { server } = target;
   const idOf = await findIds(backup, requested);
-  const savedById =
-    known?.saved ??
-    (await readRevisions(
-      backup,
-      requested.map(({ name, revision }) => ({ id: idOf(name), seq: revision })),
-    ));
-  const liveById =
-    known?.live ??
-    (await readRevisions(
-      server,
-      requested.map(({ name }) => ({ id: idOf(name), expectedBytes: savedById.get(idOf(name))?.entry.size })),
-    ));
   const advance = trackProgress(context, server.info.config.name, 'verify', 0);
   let usage: Usage = server.info.state;
+  const tally: WriteTally = { writes: 0, links: 0, withTtl: 0, irreversible: [] };
+  const lastRevision = server.info.state.lastSeq + BigInt(requested.length);
 
-  async function planEntry(request: RequestedEntry): Promise<PlannedEntry> {
+  async function planEntry(
+    request: RequestedEntry,
+    saved: HashedRevision | undefined,
+    live: HashedRevision | undefined,
+  ): Promise<PlannedEntry> {
     const { name } = request;
-    const saved = savedById.get(idOf(name));
-    const live = liveById.get(idOf(name));
     const sides = { name, ...(saved && { backup: saved.entry }), ...(live && { server: live.entry }) };
     const reject = (error: unknown): PlannedEntry => ({ ...sides, action: 'reject', error: toPlainError(error) });
     const unusable = await findUnusableRevisionError(backup, request, saved?.entry);
@@ -78,22 +90,54 @@ export async function planEntries(
     } catch (error) {
       return reject(error);
     }
-    return { ...sides, action: live?.entry.state === 'present' ? 'overwrite' : 'create' };
+    tally.writes++;
+    if (saved.entry.link !== undefined) tally.links++;
+    if (headerOf(saved, ttlHeader) !== undefined) tally.withTtl++;
+    if (live?.entry.state !== 'present') return { ...sides, action: 'create' };
+    if (!canWriteAgain(target, live, lastRevision)) tally.irreversible.push(name);
+    return { ...sides, action: 'overwrite' };
   }
 
-  const sizeOf = ({ name }: RequestedEntry) => savedById.get(idOf(name))?.entry.size ?? 0;
-  // A key needs no further read. The capacity of a bucket that can evict is reserved in order.
-  const entries = await (server.bucket.kind === 'kv' || canEvict(server.info.config)
-    ? inParallel(requested, 1, planEntry)
-    : forEachObject(requested, sizeOf, planEntry));
-  const written = entries.filter(({ action }) => action === 'create' || action === 'overwrite');
-  const writtenIn = (revisions: Map<string, HashedRevision>) =>
-    written.flatMap(({ name }) => revisions.get(idOf(name)) ?? []);
-  const warnings = [
-    ...listWarnings(server, writtenIn(savedById)),
-    ...listUndoWarnings(target, writtenIn(liveById), written.length),
-  ];
-  return { entries, warnings };
+  const isKv = server.bucket.kind === 'kv';
+  // The capacity of a bucket that can evict is reserved in the order of all requests.
+  const isOrdered = canEvict(server.info.config);
+  const requests = mapLazily(requested, ({ name, revision }) => ({ id: idOf(name), seq: revision }));
+  const batches = known
+    ? [requested.map(({ name }, index): SavedEntry => [index, known.saved.get(idOf(name))])]
+    : readBatches(backup, requests, isKv && !isOrdered ? keysPerBatch : Infinity);
+  const plan = createPackedPlan(requested.length);
+  for await (const batch of batches) {
+    batch.sort(([a], [b]) => a - b);
+    const liveById =
+      known?.live ??
+      (await readRevisions(
+        server,
+        batch.map(([index, saved]) => ({ id: requests.at(index)!.id, expectedBytes: saved?.entry.size })),
+      ));
+    const addEntry = async ([index, saved]: SavedEntry) =>
+      packEntry(plan, index, await planEntry(requested[index]!, saved, liveById.get(requests.at(index)!.id)));
+    // A key needs no further read.
+    await (isKv || isOrdered
+      ? inParallel(batch, 1, addEntry)
+      : forEachObject(batch, ([, saved]) => saved?.entry.size ?? 0, addEntry));
+  }
+  return { plan, warnings: [...listWarnings(server, tally), ...listUndoWarnings(target, tally)] };
+}
+
+/** Reads the backup once, and yields every requested entry. Those that the backup lacks are last. */
+async function* readBatches(
+  backup: BucketSource,
+  requests: LazyList<MessageRequest>,
+  batchSize: number,
+): AsyncGenerator<SavedEntry[], void> {
+  const found = new Uint8Array(requests.length);
+  const batch: SavedEntry[] = [];
+  for await (const message of backup.readEntries(requests)) {
+    found[message.index] = 1;
+    if (batch.push([message.index, toHashedRevision(backup, message)]) === batchSize) yield batch.splice(0);
+  }
+  for (const [index, isFound] of found.entries()) if (isFound === 0) batch.push([index, undefined]);
+  yield batch;
 }
 
 function sharedSubjectError(server: ServerBucket, name: string, otherName: string): BackupError {
@@ -103,19 +147,14 @@ function sharedSubjectError(server: ServerBucket, name: string, otherName: strin
   return new BackupError('notSupported', text);
 }
 
-/** Warns about overwritten values that are too large to be written again with the header of a conditional write. */
-function listUndoWarnings(
-  { server, sizeLimit }: WritableBucket,
-  overwritten: readonly HashedRevision[],
-  writes: number,
-): string[] {
-  if (server.bucket.kind !== 'kv') return [];
-  const { config, state } = server.info;
-  const lastRevision = state.lastSeq + BigInt(writes);
-  const names = overwritten
-    .filter(({ entry }) => entry.state === 'present')
-    .filter((live) => measureMessage(buildEntryHeaders(live, config, lastRevision), live.entry.size) > sizeLimit.bytes)
-    .map(({ entry }) => JSON.stringify(entry.name));
+/** Returns false for a key whose value is too large to be written again with the header of a conditional write. */
+function canWriteAgain({ server, sizeLimit }: WritableBucket, live: HashedRevision, lastRevision: bigint): boolean {
+  if (server.bucket.kind !== 'kv') return true;
+  return measureMessage(buildEntryHeaders(live, server.info.config, lastRevision), live.entry.size) <= sizeLimit.bytes;
+}
+
+function listUndoWarnings({ sizeLimit }: WritableBucket, { irreversible }: WriteTally): string[] {
+  const names = irreversible.map((name) => JSON.stringify(name));
   if (names.length === 0) return [];
   return [
     `The restore cannot be undone for ${countOf(names.length, 'key')} (${joinNames(names)}): with the headers of a ` +
@@ -124,11 +163,9 @@ function listUndoWarnings(
   ];
 }
 
-function listWarnings({ bucket, info: { config } }: ServerBucket, written: readonly HashedRevision[]): string[] {
-  if (written.length === 0) return [];
+function listWarnings({ bucket, info: { config } }: ServerBucket, { writes, links, withTtl }: WriteTally): string[] {
+  if (writes === 0) return [];
   const warnings: string[] = [];
-  const links = written.filter(({ entry }) => entry.link !== undefined).length;
-  const withTtl = written.filter(({ headers }) => headers.some(([name]) => name === ttlHeader)).length;
   if (canEvict(config))
     warnings.push(
       `Bucket ${bucket.name} discards its oldest data if it is full, so entries may be removed if other clients write during the restore.`,

@@ -1,14 +1,16 @@
 import type { ObjectMetadata } from '../../../archive/messages/objectMetadata';
 import { BackupError, toBackupError } from '../../../errors';
 import { serverCodes } from '../../../nats/api/apiRequest';
-import type { PlannedEntry, RestoredEntry } from '../../../results/bucketResults';
-import type { BucketResultsByKind } from '../../threads/bucketTasks';
+import type { EntrySelector, PlannedEntry } from '../../../results/bucketResults';
+import { mapLazily, selectIndexes, type LazyList } from '../../../util/lazyList';
+import type { BucketResultsByKind, PackedPlan, PackedResults, WriteResult } from '../../threads/bucketTasks';
 import { maxConcurrentObjectBytes } from '../objectLimits';
 import { findIds, isSameRevision, toRevision, type BucketSource, type LiveRevision, type Revision } from '../revisions';
 import { trackProgress, type TaskContext } from '../taskContext';
+import { unpackPlan } from './packedEntries';
 import { saveOverwritten } from './saveOverwritten';
 import { entryChangedError, type WritableBucket } from './writableBucket';
-import { toFailure, writeEntry, type EntryWrite, type WriteResult } from './writeEntry';
+import { toFailure, writeEntry, type EntryWrite } from './writeEntry';
 import { WriteWindow } from './writeWindow';
 
 /**
@@ -20,53 +22,50 @@ import { WriteWindow } from './writeWindow';
 export async function restoreEntries(
   backup: BucketSource,
   target: WritableBucket,
-  plan: { created: string; entries: readonly PlannedEntry[]; overwrittenFolder: string },
+  task: { created: string; names: readonly string[]; plan: PackedPlan; overwrittenFolder: string },
   context: TaskContext,
 ): Promise<BucketResultsByKind['restoreEntries']> {
-  if (target.server.info.created !== plan.created) {
+  if (target.server.info.created !== task.created) {
     const text = `Bucket ${backup.bucket.name} was recreated after the plan was created. Check it, then try again.`;
     throw new BackupError('changedMeanwhile', text);
   }
-  const selectors = plan.entries.flatMap(({ name, backup: saved }) =>
-    saved ? { name, revision: saved.revision } : [],
-  );
-  const run = new EntryRestore(backup, target, plan.entries, await findIds(backup, selectors), context);
+  const entries = unpackPlan(task.plan, task.names);
+  const run = new EntryRestore(backup, target, entries, await findIds(backup, listSelectors(entries)), context);
   let remainderError: unknown = new BackupError(
     'changedMeanwhile',
     'The revision to restore was changed or removed after the plan was created. Create the plan again.',
   );
   try {
     await run.checkServer();
-    await run.saveOverwritten(plan.overwrittenFolder);
+    await run.saveOverwritten(task.overwrittenFolder);
     await run.writeEntries();
   } catch (error) {
     remainderError = error;
   }
-  const entries = plan.entries.map(({ name }) => run.results.get(name) ?? { name, ...toFailure(remainderError) });
-  return { entries, ...(run.savedIn !== undefined && { savedIn: run.savedIn }) };
+  const results = { ...run.results, remainder: toFailure(remainderError) };
+  return { results, ...(run.savedIn !== undefined && { savedIn: run.savedIn }) };
 }
 
+function* listSelectors(entries: LazyList<PlannedEntry>): Generator<EntrySelector, void> {
+  for (const { name, backup } of entries) if (backup !== undefined) yield { name, revision: backup.revision };
+}
+
+/** A running restore. It refers to entries by their indexes in the plan, and keeps no JavaScript object for a key. */
 class EntryRestore {
-  /** The results of the finished entries, by name. */
-  readonly results = new Map<string, RestoredEntry>();
+  readonly results: Omit<PackedResults, 'remainder'>;
   savedIn: string | undefined;
-  /** The unfinished entries, by ID. */
-  private readonly pending = new Map<string, PlannedEntry>();
-  /** The metadata of the objects on the server, by ID. */
-  private readonly liveObjects = new Map<string, ObjectMetadata>();
+  /** The metadata of the objects on the server, by index. */
+  private readonly liveObjects = new Map<number, ObjectMetadata>();
 
   constructor(
     private readonly backup: BucketSource,
     private readonly target: WritableBucket,
-    entries: readonly PlannedEntry[],
-    idOf: (name: string) => string,
+    private readonly entries: LazyList<PlannedEntry>,
+    private readonly idOf: (name: string) => string,
     private readonly context: TaskContext,
   ) {
-    for (const planned of entries) {
-      const { name, action, error } = planned;
-      if (action === 'reject') this.results.set(name, { name, outcome: 'failed', ...(error && { error }) });
-      else this.pending.set(idOf(name), planned);
-    }
+    const { length } = entries;
+    this.results = { finished: new Uint8Array(length), revisions: new BigUint64Array(length), problems: new Map() };
   }
 
   /** Finishes the entries that changed since the plan, and those that need no write. */
@@ -76,57 +75,68 @@ class EntryRestore {
     const checked = this.selectPending(
       (planned) => server.bucket.kind !== 'kv' || (planned.server !== undefined && planned.action !== 'overwrite'),
     );
-    const changed = new Set(checked.filter((id) => this.pending.get(id)?.server !== undefined));
-    const requests = checked.map((id) => ({ id, expectedBytes: this.pending.get(id)?.server?.size ?? 0 }));
+    const entries = mapLazily(checked, (index) => this.entries.at(index)!);
+    const changed = checked.map((_, at) => Number(entries.at(at)!.server !== undefined));
+    const requests = mapLazily(entries, ({ name, server: live }) => ({
+      id: this.idOf(name),
+      expectedBytes: live?.size ?? 0,
+    }));
     for await (const message of server.readEntries(requests)) {
-      const { id, entry, object } = toRevision(server, message);
-      if (isSameRevision(entry, this.pending.get(id)?.server)) changed.delete(id);
-      else changed.add(id);
-      if (object !== undefined) this.liveObjects.set(id, object);
+      const { entry, object } = toRevision(server, message);
+      changed[message.index] = Number(!isSameRevision(entry, entries.at(message.index)!.server));
+      if (object !== undefined) this.liveObjects.set(checked[message.index]!, object);
     }
-    for (const id of changed) this.finishAsChanged(id);
-    for (const [id, { name, action }] of this.pending)
-      if (action === 'none') this.finish(id, { name, outcome: 'unchanged' });
+    for (const [at, index] of checked.entries()) {
+      if (changed[at] === 1) this.finishAsChanged(index);
+      else if (entries.at(at)!.action === 'none') this.finish(index, { outcome: 'unchanged' });
+    }
   }
 
   async saveOverwritten(parent: string): Promise<void> {
-    const overwritten = this.selectPending(({ action }) => action === 'overwrite').map((id) => ({
-      id,
-      ...this.findLive(id)!,
-    }));
+    const indexes = this.selectPending(({ action }) => action === 'overwrite');
+    const overwritten = mapLazily(indexes, (index) => {
+      const planned = this.entries.at(index)!;
+      return { id: this.idOf(planned.name), ...this.findLive(index, planned)! };
+    });
     if (overwritten.length === 0) return;
-    const saved = await saveOverwritten(this.target.server, overwritten, parent, this.context).catch(
+    const { folder, saved } = await saveOverwritten(this.target.server, overwritten, parent, this.context).catch(
       (thrown: unknown) => {
         const error = toBackupError(thrown);
         const text = `Nothing was written, because the current values could not be saved first. ${error.message}`;
         throw new BackupError(error.code, text, { cause: error });
       },
     );
-    this.savedIn = saved.folder;
-    for (const id of saved.changedIds) this.finishAsChanged(id);
+    this.savedIn = folder;
+    for (const [at, index] of indexes.entries()) if (saved[at] !== 1) this.finishAsChanged(index);
   }
 
   async writeEntries(): Promise<void> {
-    const { backup, target, pending } = this;
-    const total = [...pending.values()].reduce((sum, planned) => sum + (planned.backup?.size ?? 0), 0);
+    const { backup, target } = this;
+    const indexes = this.selectPending(() => true);
+    const entries = mapLazily(indexes, (index) => this.entries.at(index)!);
+    let total = 0;
+    for (const planned of entries) total += planned.backup?.size ?? 0;
     const advance = trackProgress(this.context, target.server.info.config.name, 'upload', total);
-    const requests = Array.from(pending, ([id, planned]) => ({ id, seq: planned.backup?.revision }));
+    const requests = mapLazily(entries, (planned) => ({ id: this.idOf(planned.name), seq: planned.backup?.revision }));
     const window = new WriteWindow(target);
     const repeats: (() => Promise<unknown>)[] = [];
     try {
       for await (const message of backup.readEntries(requests)) {
         const saved = toRevision(backup, message);
-        if (!isSameRevision(saved.entry, pending.get(saved.id)?.backup)) continue;
-        const live = this.findLive(saved.id);
+        const index = indexes[message.index]!;
+        const planned = this.entries.at(index)!;
+        // The ID of an object can also be that of another name.
+        if (!isSameRevision(saved.entry, planned.backup) || saved.entry.name !== planned.name) continue;
+        const live = this.findLive(index, planned);
         await window.add(saved, live, () => {
           // Stop early, so that the remaining entries are reported as not written instead of unknown.
           const { lostReason } = target.server.api.connection;
           if (lostReason !== undefined) throw lostReason;
           advance(saved.object === undefined ? saved.entry.size : 0);
           const write = { backup, target, saved, live, advance };
-          return this.write(write, message.body).then((result) => {
+          return this.write(index, write, message.body).then((result) => {
             if (mayFitAlone(saved, result))
-              repeats.push(() => this.write({ ...write, advance: () => advance(0) }, message.body));
+              repeats.push(() => this.write(index, { ...write, advance: () => advance(0) }, message.body));
           });
         });
       }
@@ -137,38 +147,38 @@ class EntryRestore {
     for (const repeat of repeats) if (target.server.api.connection.lostReason === undefined) await repeat();
   }
 
-  private async write(write: EntryWrite, body: Uint8Array): Promise<WriteResult> {
-    const { saved, live } = write;
+  private async write(index: number, write: EntryWrite, body: Uint8Array): Promise<WriteResult> {
     const result = await writeEntry(write, body);
-    const wasOverwritten = result.outcome === 'restored' && live?.entry.state === 'present';
-    this.finish(saved.id, {
-      name: saved.entry.name,
-      ...result,
-      ...(wasOverwritten && { overwritten: live.entry.revision }),
-    });
+    this.finish(index, result);
     return result;
   }
 
-  /** Returns the IDs of the unfinished entries that a function accepts. */
-  private selectPending(accepts: (planned: PlannedEntry) => boolean): string[] {
-    return [...this.pending.keys()].filter((id) => accepts(this.pending.get(id)!));
+  /** Returns the indexes of the unfinished entries that a function accepts. Rejected entries are never among them. */
+  private selectPending(accepts: (planned: PlannedEntry) => boolean): Uint32Array {
+    const { finished } = this.results;
+    return selectIndexes(
+      this.entries,
+      (planned, index) => finished[index] === 0 && planned.action !== 'reject' && accepts(planned),
+    );
   }
 
-  /** Returns the revision of an unfinished entry that the plan has found on the server. */
-  private findLive(id: string): LiveRevision | undefined {
-    const entry = this.pending.get(id)?.server;
-    const object = this.liveObjects.get(id);
+  /** Returns the revision of an entry that the plan has found on the server. */
+  private findLive(index: number, { server: entry }: PlannedEntry): LiveRevision | undefined {
+    const object = this.liveObjects.get(index);
     return entry && (object ? { entry, object } : { entry });
   }
 
-  private finishAsChanged(id: string): void {
-    const { name } = this.pending.get(id)!;
-    this.finish(id, { name, ...toFailure(entryChangedError(this.target.server, name)) });
+  private finishAsChanged(index: number): void {
+    this.finish(index, toFailure(entryChangedError(this.target.server, this.entries.at(index)!.name)));
   }
 
-  private finish(id: string, result: RestoredEntry): void {
-    this.pending.delete(id);
-    this.results.set(result.name, result);
+  private finish(index: number, result: WriteResult): void {
+    const { finished, revisions, problems } = this.results;
+    finished[index] = 1;
+    revisions[index] = result.revision ?? 0n;
+    // A repeated write replaces its earlier failure.
+    if (result.error === undefined && result.warnings === undefined) problems.delete(index);
+    else problems.set(index, result);
   }
 }
 

@@ -16,6 +16,7 @@ import { createKeyForFile, type Encryption } from '../../../encryption/fileKeys'
 import { requestKeys } from '../../../encryption/keyRequests';
 import { BackupError } from '../../../errors';
 import type { RawMessage } from '../../../nats/messages/storedMessages';
+import { mapLazily, sortBySequence, type LazyList } from '../../../util/lazyList';
 import { parseTimeToNanoseconds } from '../../../util/serverTime';
 import { forEachObject } from '../objectLimits';
 import { isSameRevision, toRevision, type LiveRevision } from '../revisions';
@@ -37,8 +38,8 @@ const maxReadAheadBytes = 32 * 1024 * 1024;
 interface SavedRevisions {
   /** Absolute path of the backup. Undefined if all entries have changed. */
   folder?: string;
-  /** The entries that were not saved, because the server's latest revision is another one. */
-  changedIds: ReadonlySet<string>;
+  /** 1 at the index of each saved revision. The others are no longer the latest on the server. */
+  saved: Uint8Array;
 }
 
 type OverwrittenRevision = LiveRevision & { id: string };
@@ -53,7 +54,7 @@ type OverwrittenRevision = LiveRevision & { id: string };
  */
 export async function saveOverwritten(
   server: ServerBucket,
-  revisions: readonly OverwrittenRevision[],
+  revisions: LazyList<OverwrittenRevision>,
   parent: string,
   context: TaskContext,
 ): Promise<SavedRevisions> {
@@ -61,9 +62,9 @@ export async function saveOverwritten(
   const folder = await createUndoFolder(parent, formatSetFolderName(new Date()));
   let isKept = false;
   try {
-    const changedIds = await writeBackup(server, revisions, folder, encryption, context);
-    isKept = changedIds.size < revisions.length;
-    return { ...(isKept && { folder }), changedIds };
+    const saved = await writeBackup(server, revisions, folder, encryption, context);
+    isKept = saved.includes(1);
+    return { ...(isKept && { folder }), saved };
   } finally {
     if (!isKept) await removeHiddenFolder(folder).catch(() => undefined);
   }
@@ -77,21 +78,21 @@ async function chooseEncryption(): Promise<Encryption | undefined> {
   throw new BackupError('keyRequired', `They would be encrypted, and no private key is available. ${missingKeyHint}`);
 }
 
-/** Returns the IDs of the entries that have changed. */
+/** Returns {@link SavedRevisions.saved}. */
 async function writeBackup(
   server: ServerBucket,
-  revisions: readonly OverwrittenRevision[],
+  revisions: LazyList<OverwrittenRevision>,
   folder: string,
   encryption: Encryption | undefined,
   context: TaskContext,
-): Promise<Set<string>> {
+): Promise<Uint8Array> {
   const { config } = server.info;
   // The messages are spooled, because the writer reads them twice and the server may remove them in between.
   const spool = await openArchiveFile(folder, { key: await createKeyForFile(encryption), shouldHash: false });
   let file: ArchiveSink | undefined;
   try {
-    const { changedIds, last, sha256 } = await spoolMessages(server, revisions, spool, context);
-    if (last === undefined) return changedIds;
+    const { saved, last, sha256 } = await spoolMessages(server, revisions, spool, context);
+    if (last === undefined) return saved;
     const messages = () => readEntries(readOwnFile(spool.path, spool.key, context.signal));
     file = await openArchiveFile(folder, { key: await createKeyForFile(encryption) });
     const state = await writeArchiveV2({ config, messages, last, consumers: [] }, file.write.bind(file));
@@ -99,7 +100,7 @@ async function writeBackup(
     const archivePath = join(folder, (await file.finish('v2')).name);
     writeBackupJson(folder, { config, state: { ...state, [overwrittenMarkerField]: true } });
     for (const path of [folder, dirname(folder), dirname(dirname(folder))]) await flush(path, 'folder');
-    if ((await hashArchive(archivePath, config.name, context)) === sha256) return changedIds;
+    if ((await hashArchive(archivePath, config.name, context)) === sha256) return saved;
     throw new BackupError('archiveMismatch', `${archivePath} differs from the values on the server. Check the disk.`);
   } finally {
     spool.abort();
@@ -109,19 +110,19 @@ async function writeBackup(
 
 async function spoolMessages(
   server: ServerBucket,
-  revisions: readonly OverwrittenRevision[],
+  revisions: LazyList<OverwrittenRevision>,
   spool: ArchiveSink,
   context: TaskContext,
-): Promise<{ changedIds: Set<string>; last: MessageRecord | undefined; sha256: string }> {
-  const total = revisions.reduce((sum, { entry }) => sum + entry.size, 0);
+): Promise<{ saved: Uint8Array; last: MessageRecord | undefined; sha256: string }> {
+  let total = 0;
+  for (const { entry } of revisions) total += entry.size;
   const advance = trackProgress(context, server.info.config.name, 'backup', total);
   const hash = createHash('sha256');
-  const changedIds = new Set(revisions.map(({ id }) => id));
+  const saved = new Uint8Array(revisions.length);
   const writer = new EntryWriter((chunk) => spool.write(chunk));
   let last: MessageRecord | undefined;
-  for await (const { seq, time, subject, headers, body } of readInSequenceOrder(server, revisions)) {
+  for await (const { seq, time, subject, headers, body } of readInSequenceOrder(server, revisions, saved)) {
     advance(body.length);
-    if (subject.startsWith(server.subjects.entryPrefix)) changedIds.delete(server.subjects.idOfSubject(subject));
     last = MessageRecord.from({
       seq,
       nanoseconds: parseTimeToNanoseconds(time),
@@ -134,7 +135,7 @@ async function spoolMessages(
   }
   writer.end();
   spool.end();
-  return { changedIds, last, sha256: hash.digest('hex') };
+  return { saved, last, sha256: hash.digest('hex') };
 }
 
 /** Verifies an archive, and hashes its messages as a later restore would read them. */
@@ -154,10 +155,11 @@ function hashMessage(hash: Hash, { seq, subject, headers, body }: MessageRecord)
  */
 async function* readInSequenceOrder(
   server: ServerBucket,
-  revisions: readonly OverwrittenRevision[],
+  revisions: LazyList<OverwrittenRevision>,
+  saved: Uint8Array,
 ): AsyncGenerator<RawMessage, void> {
   const cursors: Cursor[] = [
-    { seq: 0n, messages: readUnchanged(server, revisions) },
+    { seq: 0n, messages: readUnchanged(server, revisions, saved) },
     ...(await openObjects(server, revisions)),
   ];
   // The cursor with the lowest sequence is last.
@@ -171,17 +173,19 @@ async function* readInSequenceOrder(
   }
 }
 
-/** Yields the messages of the revisions that are still the latest of their entries, in sequence order. */
+/** Yields the messages of the revisions that are still the latest of their entries in sequence order, and marks them in `saved`. */
 async function* readUnchanged(
   server: ServerBucket,
-  revisions: readonly OverwrittenRevision[],
+  revisions: LazyList<OverwrittenRevision>,
+  saved: Uint8Array,
 ): AsyncGenerator<RawMessage, void> {
-  const sorted = revisions.toSorted((a, b) => (a.entry.revision < b.entry.revision ? -1 : 1));
-  let at = 0;
-  for await (const message of server.readEntries(sorted.map(({ id, entry }) => ({ id, expectedBytes: entry.size })))) {
-    const { id, entry } = toRevision(server, message);
-    while (sorted[at]!.id !== id) at++;
-    if (isSameRevision(entry, sorted[at]!.entry)) yield message;
+  const { order } = sortBySequence(revisions, ({ entry }) => entry.revision);
+  const sorted = mapLazily(order, (index) => revisions.at(index)!);
+  const requests = mapLazily(sorted, ({ id, entry }) => ({ id, expectedBytes: entry.size }));
+  for await (const message of server.readEntries(requests)) {
+    if (!isSameRevision(toRevision(server, message).entry, sorted.at(message.index)!.entry)) continue;
+    saved[order[message.index]!] = 1;
+    yield message;
   }
 }
 
@@ -189,10 +193,9 @@ async function* readUnchanged(
  * Returns a cursor for the chunks of each object. The chunks of a large one are requested only once their first sequence is
  * reached, so memory depends on how many uploads overlapped and not on the number of objects.
  */
-async function openObjects(server: ServerBucket, revisions: readonly OverwrittenRevision[]): Promise<Cursor[]> {
-  const sizes = new Map(
-    revisions.flatMap(({ object }) => (object && object.size > 0 ? [[object.nuid, object.size]] : [])),
-  );
+async function openObjects(server: ServerBucket, revisions: LazyList<OverwrittenRevision>): Promise<Cursor[]> {
+  const sizes = new Map<string, number>();
+  for (const { object } of revisions) if (object && object.size > 0) sizes.set(object.nuid, object.size);
   let readAheadBytes = 0;
   const open = async ([nuid, size]: [string, number]): Promise<Cursor[]> => {
     const subject = server.subjects.chunkSubjectOf(nuid);

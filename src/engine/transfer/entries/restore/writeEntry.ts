@@ -4,6 +4,7 @@ import { isPublishRejection } from '../../../nats/messages/publishToStream';
 import { objectOf } from '../../../nats/api/replies';
 import type { RestoredEntry } from '../../../results/bucketResults';
 import { stringifyJson } from '../../../util/json/losslessJson';
+import type { WriteResult } from '../../threads/bucketTasks';
 import { describeEntry, toRevision, type BucketSource, type LiveRevision, type Revision } from '../revisions';
 import type { ObjectMetadata } from '../../../archive/messages/objectMetadata';
 import { findObjectProblem, readObject } from '../readObject';
@@ -28,8 +29,6 @@ export interface EntryWrite {
   /** Reports written bytes, and throws if the restore is canceled. */
   advance: (bytes: number) => void;
 }
-
-export type WriteResult = Omit<RestoredEntry, 'name' | 'overwritten'>;
 
 export function toFailure(thrown: unknown): Pick<RestoredEntry, 'outcome' | 'error'> {
   const error = toPlainError(thrown);
