@@ -40,7 +40,7 @@ describe('the selection of a wave', () => {
     assert.deepEqual([countWave(), countWave({ consumers: 10 }), countWave({ consumers: 100 })], [64, 25, 16]);
   });
 
-  it('closes at most 16 missing streams whose fences cannot give up their HA assets', () => {
+  it('closes at most 16 missing streams whose fences cannot free their HA assets', () => {
     assert.equal(countWave({ config: { num_replicas: 3 } }), 16);
   });
 

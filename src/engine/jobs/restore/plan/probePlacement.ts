@@ -73,7 +73,7 @@ export async function probeServerRules(
 
 /**
  * Returns a function that decides whether a rejected placement is requested again, because the cluster may still count a deleted
- * stream, or because fences have given up their HA assets. The requests must be {@link storageReportDelayMs} apart.
+ * stream, or because fences have freed their HA assets. The requests must be {@link storageReportDelayMs} apart.
  */
 export function createPlacementRetry(
   api: JetStreamApi,
