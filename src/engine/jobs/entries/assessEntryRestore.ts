@@ -3,7 +3,7 @@ import type { BucketEntry, EntryRestoreResult, PlannedEntry, RestoredEntry } fro
 import { entryNounOf, streamNameOf } from '../../util/bucketNames';
 import { groupBy } from '../../util/groupBy';
 import { filterLazily, type LazyList } from '../../util/lazyList';
-import { countOf, formatBytes, joinFirstNames } from '../../util/text/format';
+import { countOf, formatBytes, groupDigits, joinFirstNames } from '../../util/text/format';
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
 import type { RunStatus } from '../run/exitCodes';
 
@@ -43,7 +43,7 @@ export function assessEntryRestore({ bucket, entries, savedIn }: Omit<EntryResto
   ];
   const noun = entryNounOf(bucket);
   const differing = entries.length - unchanged;
-  const share = `${restored === differing ? '' : `${restored} of `}${countOf(differing, noun)}`;
+  const share = `${restored === differing ? '' : `${groupDigits(restored)} of `}${countOf(differing, noun)}`;
   const summary =
     differing === 0
       ? `Nothing was changed, because every selected ${noun} already has the content of the backup. If that content is wrong, choose an earlier backup.`
