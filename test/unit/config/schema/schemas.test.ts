@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { SchemaObject } from 'ajv';
-import { getLanguageService, TextDocument, type JSONSchema } from 'vscode-json-languageservice';
+import { getLanguageService, TextDocument } from 'vscode-json-languageservice';
 import { draftSchemaText, schemaText } from '../../../../scripts/schema/schemaText';
 import {
   readSchema,
@@ -34,7 +34,7 @@ for (const kind of ['stream', 'consumer'] as const) {
     it('completes a field that is being typed in a new file, unless the file belongs to another tool', async () => {
       const service = getLanguageService({});
       service.configure({
-        schemas: [{ uri: 'test:/schema', fileMatch: ['*'], schema: readSchema(kind) as JSONSchema }],
+        schemas: [{ uri: 'test:/schema', fileMatch: ['*'], schema: readSchema(kind) }],
       });
       const canComplete = async (start: string) => {
         const text = TextDocument.create('test:/new.json', 'json', 1, `${start}" }`);
