@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
-import type { CopyBackupResult } from '../../../src/engine';
+import { parseSetFolderTime, type BackupResult, type CopyBackupResult } from '../../../src/engine';
+import { eventually } from '../../support/eventually';
 import { createArchiveRules } from '../../support/storage/archiveMock';
 import { useS3Tool } from '../../support/storage/useS3Tool';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -14,7 +15,9 @@ describe('copy latest to a bucket that already has its sets @quick', () => {
         await jsm.streams.add({ name });
         await nc.jetstream().publish(name, Buffer.from('message'));
       });
-      await tool.succeed(location(), ['backup', '--stream', name]);
+      const { directory = '' } = await tool.succeed<BackupResult>(location(), ['backup', '--stream', name]);
+      // The name of an archived set shows its time only to the second.
+      await eventually(() => assert.ok(Date.now() >= parseSetFolderTime(basename(directory)) + 1000));
     }
   });
 
