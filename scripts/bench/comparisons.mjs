@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { availableParallelism, loadavg } from 'node:os';
 import { join } from 'node:path';
-import { logStatus } from '../tools/say.mjs';
+import { logStatus, messageOf } from '../tools/say.mjs';
 import { appendMessages, countMessages, removeStreams } from './streams.mjs';
 
 /**
@@ -24,6 +24,7 @@ import { appendMessages, countMessages, removeStreams } from './streams.mjs';
 
 /** Number of increments in the chain that is restored. */
 const chainLength = 10;
+const maxNatsAttempts = 5;
 
 /**
  * Backs up, verifies and restores the streams.
@@ -108,14 +109,24 @@ export function startRun({ topic, runs, tool, nats }, run) {
  * @param {string | string[]} [operation] The rows that get the measurement.
  */
 export async function measureRestore(
-  { nc, url, measure, wipe },
+  { topic, nc, url, nats, measure, wipe },
   implementation,
   folder,
   counts,
   operation = 'restore',
 ) {
-  await wipe();
-  await measure(operation, implementation, () => implementation.restore(url, folder));
+  for (let attempt = 1; ; attempt++) {
+    await wipe();
+    try {
+      await measure(operation, implementation, () => implementation.restore(url, folder));
+      break;
+    } catch (error) {
+      // In a cluster, the NATS CLI gives up if its first chunk overtakes the subscription of the stream's leader.
+      if (implementation !== nats || !/no responders/.test(messageOf(error)) || attempt === maxNatsAttempts)
+        throw error;
+      logStatus(topic, 'the restore of the NATS CLI failed with "no responders", and is repeated');
+    }
+  }
   if ((await countMessages(nc)) !== counts) throw new Error(`${implementation.name} did not restore every message`);
 }
 
