@@ -71,6 +71,7 @@ jobs:
     timeout-minutes: 15
     environment: marketplaces
     # The job exchanges its OpenID Connect token for a short-lived Marketplace token.
+    # Azure DevOps is retiring the global personal access tokens.
     permissions:
       id-token: write
     steps:
