@@ -62,7 +62,7 @@ describe('the names in the documentation', () => {
         .filter((line) => !line.startsWith('age '))
         .flatMap((line) => [...line.replace(/<\(.*/, '').matchAll(/--([\w-]+)/g)].map(([, name = '']) => name)),
     );
-    const flagsOfOtherPrograms = ['prefix', 'restore-request'];
+    const flagsOfOtherPrograms = ['prefix'];
     assert.ok(usedFlags.has('existing'));
     assert.deepEqual(
       [...usedFlags].filter((name) => !Object.hasOwn(flags, name) && !flagsOfOtherPrograms.includes(name)),
