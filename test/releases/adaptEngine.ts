@@ -10,6 +10,7 @@ import type { RunEvent } from '../../src/engine/progress';
 
 const operationNames = [
   'applyConfiguration',
+  'assessRecovery',
   'backup',
   'backupConfiguration',
   'copyStandaloneSet',

@@ -135,6 +135,46 @@ export interface StoredSalvage {
   recordedAt: number;
 }
 
+/** A location with a backup of ORDERS, and an assessment after the loss of the only server of its consumer `billing`. */
+export interface StoredLostServer {
+  path: string;
+  /** Folder name of the backup, in which the consumer has acknowledged 3 of 5 messages. */
+  set: string;
+  /** Name of the lost server. */
+  server: string;
+  /** The steps that the runbook showed. */
+  steps: { kind: string; number: number }[];
+  /** Time shortly after the assessment, in Unix milliseconds. */
+  recordedAt: number;
+}
+
+/**
+ * A location with a set of the queue ORDERS. The next backup failed, because the server had skipped the queue's files.
+ * A restore then loaded them, and they had none of the set's messages.
+ */
+export interface StoredLoadedFiles {
+  path: string;
+  /** Time shortly after the restore, in Unix milliseconds. */
+  recordedAt: number;
+}
+
+/** A location with a set that names its account, and the job of another context, which had no streams. */
+export interface StoredAccounts {
+  path: string;
+  /** Name of the set's account. */
+  owner: string;
+  /** Name of the context that its job skipped. */
+  skipped: string;
+  /** Time shortly after the backup, in Unix milliseconds. */
+  recordedAt: number;
+}
+
+/** A set of the memory stream CACHE, which was read through a consumer. */
+export interface StoredMemorySet {
+  path: string;
+  stream: RestorableStreamState;
+}
+
 /** A location in the middle of a replace, merge, recreation or deletion of the stream ORDERS. */
 export interface StoredOperation {
   path: string;
@@ -150,6 +190,8 @@ export interface StoredOperation {
   wave?: string[];
   /** The other streams of the operation's run: one that it had restored, and one that it had not reached. */
   run?: { restored: string; unreached: string };
+  /** Path of a set of the mirror COPY, which has messages that the stream has lost since its backup. `outcomes` omit that mirror. */
+  mirror?: string;
   /** Contents of the server after each possible value of `--resolve`. */
   outcomes: Record<string, ServerContents>;
 }
@@ -173,6 +215,10 @@ export interface FixtureRecord extends ServerContents {
   precaution?: StoredPrecaution;
   shortLeader?: StoredShortLeader;
   addedStart?: StoredAddedStart;
+  lostServer?: StoredLostServer;
+  loadedFiles?: StoredLoadedFiles;
+  accounts?: StoredAccounts;
+  memorySet?: StoredMemorySet;
   salvage?: StoredSalvage;
   operations?: StoredOperation[];
 }

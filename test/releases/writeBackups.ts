@@ -1,16 +1,21 @@
 import assert from 'node:assert/strict';
 import { basename, join } from 'node:path';
 import { createKeyring, setKeyring, testKey } from '../support/encryption/testKeys';
-import { backupRequest, finishRun } from '../support/engine/engineRun';
-import { withClient } from '../support/streams/sampleStreams';
+import { allowPlaintext, backupRequest, finishRun } from '../support/engine/engineRun';
+import { readStream, withClient } from '../support/streams/sampleStreams';
+import { incidentsFolderName, toPortablePath, type StoredMemorySet } from './fixtureRecord';
 import type { FixtureRun, WrittenItem } from './fixtureRun';
-import { bucketStream, escapedConsumer, escapedStream } from './fixtureStreams';
+import { bucketStream, escapedConsumer, escapedStream, memoryStream } from './fixtureStreams';
 
 /** Backs up the account. With an empty `streams`, writes a configuration-only set. */
 export async function writeSet(run: FixtureRun, streams: string[]): Promise<WrittenItem> {
   const { engine, toolVersion } = run.release;
   const data = streams.length > 0;
-  const request = backupRequest(run.settings, run.folder, { data, toolVersion });
+  const request = backupRequest(run.settings, run.folder, {
+    data,
+    toolVersion,
+    memoryStreams: streams.includes(memoryStream),
+  });
   const { result } = await finishRun((ctx) => engine.backup(request, ctx), run.signal);
   const backedUp = result.streams.filter(({ outcome }) => outcome === 'backedUp').map(({ name }) => name);
   assert.deepEqual(backedUp, streams);
@@ -49,6 +54,15 @@ export async function writeIncrement(run: FixtureRun): Promise<WrittenItem[]> {
   return [{ title: 'increment', kind: 'set', path, streams, configurations: streams, needs }];
 }
 
+/** Writes the set that {@link StoredMemorySet} describes. Requires a server before 2.15. */
+export async function writeMemorySet({ release, settings, folder, url }: FixtureRun): Promise<StoredMemorySet> {
+  const options = { streams: [memoryStream], toolVersion: release.toolVersion };
+  const request = backupRequest(settings, join(folder, incidentsFolderName, 'memory-stream'), options);
+  const { result } = await finishRun((ctx) => release.engine.backup(request, ctx));
+  assert.equal(result.streams[0]?.outcome, 'backedUp');
+  return { path: toPortablePath(folder, result.directory ?? ''), stream: await readStream(url, memoryStream) };
+}
+
 /** Exports one stream of a set as `.tgz`, if the release supports that. */
 export async function writeTgz(run: FixtureRun, source: string): Promise<WrittenItem[]> {
   const { engine } = run.release;
@@ -67,7 +81,11 @@ export async function writeSafetyBackup(run: FixtureRun): Promise<WrittenItem[]>
   const streams = [bucketStream];
   const request = { settings: run.settings, safetyFolder: run.folder, parallel: 1, toolVersion };
   const { result } = await finishRun(
-    (ctx) => engine.removeFromStreams!({ ...request, streams, removal: { kind: 'stream' }, backUpFirst: true }, ctx),
+    (ctx) =>
+      engine.removeFromStreams!(
+        { ...request, streams, removal: { kind: 'stream' }, backUpFirst: true },
+        allowPlaintext(ctx),
+      ),
     run.signal,
   );
   return [{ title: 'safety backup', kind: 'set', path: result.streams[0]?.savedIn, streams, configurations: streams }];

@@ -10,7 +10,15 @@ import { hashFolder, toPortablePath, recordFileName, storedFolderName, type Fixt
 import type { FixtureRun } from './fixtureRun';
 import { createFixtureStreams, memoryStream } from './fixtureStreams';
 import { readServerConfigurations } from './serverConfigurations';
-import { writeEncryptedSet, writeIncrement, writeSafetyBackup, writeSet, writeTgz } from './writeBackups';
+import { writeAccounts } from './writeAccounts';
+import {
+  writeEncryptedSet,
+  writeIncrement,
+  writeMemorySet,
+  writeSafetyBackup,
+  writeSet,
+  writeTgz,
+} from './writeBackups';
 import { writeConfigurationFolder, writeUndoFolders } from './writeConfigurations';
 import { writeAcceptedReset, writeEncryptedChain } from './writeHistories';
 import {
@@ -23,6 +31,7 @@ import {
 } from './writeIncidents';
 import { writeInterruptedRepairs } from './writeInterruptedRepairs';
 import { writeOperations } from './writeOperations';
+import { writeLoadedFiles, writeLostServer } from './writeRecoveryRecords';
 import { writeScheduleState } from './writeScheduleState';
 
 /**
@@ -50,6 +59,7 @@ export async function writeFixture(release: Release, { url, version }: NatsServe
   const written = [set, ...increments, await writeEncryptedSet(run, names), await writeConfigurationFolder(run)];
   const hasAllItems = version === versionWithAllItems;
   if (hasAllItems) written.push(await writeSet(run, []), ...(await writeTgz(run, set.path ?? '')));
+  const memorySet = hasAllItems ? await writeMemorySet(run) : undefined;
   written.push(...(await writeUndoFolders(run)));
   if (hasAllItems) written.push(...(await writeSafetyBackup(run)));
   const schedule = hasAllItems ? await writeScheduleState(run) : undefined;
@@ -61,6 +71,11 @@ export async function writeFixture(release: Release, { url, version }: NatsServe
     ...(hasAllItems && { repair: await writeRepairedLoss(run, version), rewind: await writeRewind(run, version) }),
     ...(hasAllItems && (await writeInterruptedRepairs(run, version))),
     ...(hasAllItems && { shortLeader: await writeShortLeader(run, version) }),
+    ...(hasAllItems && {
+      lostServer: await writeLostServer(run, version),
+      accounts: await writeAccounts(run, version),
+    }),
+    ...(hasAllItems && { loadedFiles: await writeLoadedFiles(run, version) }),
     ...(hasArchiveV2(version) && { addedStart: await writeAddedStart(run, version) }),
   };
 
@@ -73,6 +88,7 @@ export async function writeFixture(release: Release, { url, version }: NatsServe
       path: toPortablePath(folder, item.path ?? assert.fail(`The release wrote no ${item.title}.`)),
     })),
     ...(schedule && { schedule }),
+    ...(memorySet && { memorySet }),
     ...(reset && { reset }),
     ...incidents,
     streams,

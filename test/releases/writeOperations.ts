@@ -5,14 +5,20 @@ import type { RestoreRequest } from '../../src/engine';
 import { findOperations } from '../../src/engine/jobs/journal/findOperations';
 import { fenceNameOf } from '../../src/engine/util/fenceName';
 import { finishRun, plainSettings } from '../support/engine/engineRun';
+import { eventually } from '../support/eventually';
 import { withNatsServer } from '../support/servers/natsServer';
 import { startRelay } from '../support/servers/network/relay';
-import { deleteStream } from '../support/streams/sampleStreams';
+import { deleteStream, withClient } from '../support/streams/sampleStreams';
 import type { Release } from './buildRelease';
-import { incidentContext, incidentsFolderName, type StoredOperation } from './fixtureRecord';
+import { incidentContext, incidentsFolderName, toPortablePath, type StoredOperation } from './fixtureRecord';
 import type { FixtureRun } from './fixtureRun';
 import { appendMessages, backUp, repair, restore } from './incidentSteps';
-import { readServerConfigurations, readServerContents, type Configurations } from './serverConfigurations';
+import {
+  readServerConfigurations,
+  readServerContents,
+  type Configurations,
+  type ServerContents,
+} from './serverConfigurations';
 
 interface OperationSite {
   release: Release;
@@ -30,10 +36,13 @@ interface Scenario {
   afterWipe?: 'empty' | 'used';
   /** Streams that are in the backup but missing on the server, so that the operation is part of a longer run. */
   others?: StoredOperation['run'];
+  /** Whether a mirror has two more messages than the backup. */
+  hasMirror?: true;
   run: (site: OperationSite) => Promise<void>;
 }
 
 const stream = 'ORDERS';
+export const mirrorName = 'COPY';
 const fenceName = fenceNameOf(stream);
 const deletion = /STREAM\.DELETE\.ORDERS /;
 const upload = /STREAM\.RESTORE\.ORDERS /;
@@ -44,6 +53,7 @@ const scenarios: Scenario[] = [
   { name: 'replace', request: upload, run: restoreWith({ overrides: { config: { max_msgs: 77 } } }) },
   { name: 'replace-until', request: upload, run: restoreWith({ filter: { until: { seq: 2n } } }) },
   { name: 'replace-empty', request: upload, afterWipe: 'empty', run: restoreWith({ existing: 'replace-empty' }) },
+  { name: 'replace-sequences', request: upload, run: restoreWith({ nextSequence: 'backup' }) },
   { name: 'replace-verified', request: opening, run: restoreWith({}) },
   {
     name: 'replace-run',
@@ -58,6 +68,13 @@ const scenarios: Scenario[] = [
     request: upload,
     afterWipe: 'used',
     run: ({ release, url, location }) => repair(release, url, location, 3),
+  },
+  {
+    name: 'merge-mirror',
+    request: upload,
+    afterWipe: 'used',
+    hasMirror: true,
+    run: ({ release, url, location }) => repair(release, url, location, 5),
   },
   { name: 'recreate', request: upload, run: recreate },
 ];
@@ -85,10 +102,12 @@ async function writeOperation(
   for (const name of [stream, ...others]) await appendMessages(url, name, 3);
   const source = await backUp(release, url, location);
   for (const name of others) await deleteStream(url, name);
+  const mirror =
+    scenario.hasMirror && toPortablePath(folder, await writeMirror(release, url, join(folder, `${path}-copy`)));
   const isEmpty = scenario.afterWipe === 'empty';
   if (scenario.afterWipe !== undefined) await deleteStream(url, stream);
   await appendMessages(url, stream, isEmpty ? 0 : 2);
-  const original = await readServerContents(url);
+  const original = withoutMirror(await readServerContents(url));
 
   let interruption: Promise<Configurations> | undefined;
   const relay = await startRelay({
@@ -108,7 +127,7 @@ async function writeOperation(
   const { [stream]: closedConfig, [fenceName]: config, [`${fenceName}/fence`]: consumer } = configurations;
   // A resolution restores only the stream of its operation.
   for (const name of others) await deleteStream(url, name);
-  const finished = await readServerContents(url);
+  const finished = withoutMirror(await readServerContents(url));
   const [record] = (await findOperations(join(folder, path))).operations;
   // A release that records this sequence promises that a rollback continues after the upload.
   if (record?.isDeleted && record.replacement?.rollbackSequence !== undefined)
@@ -120,8 +139,26 @@ async function writeOperation(
       (scenario.request === opening ? { uploadConfig: closedConfig } : { pausedConfig: closedConfig })),
     ...(config && consumer && { fence: { config, consumer } }),
     ...(scenario.others && { run: scenario.others }),
+    ...(mirror && { mirror }),
     outcomes: { finish: finished, ...(!isEmpty && { 'roll-back': original }) },
   };
+}
+
+/** Mirrors the stream while it gets two more messages, and returns a set with both. */
+async function writeMirror(release: Release, url: string, location: string): Promise<string> {
+  await appendMessages(url, stream, 2);
+  await withClient(url, async (_, jsm) => {
+    await jsm.streams.add({ name: mirrorName, mirror: { name: stream } });
+    await eventually(async () => assert.equal((await jsm.streams.info(mirrorName)).state.messages, 5));
+  });
+  return await backUp(release, url, location);
+}
+
+/** Omits the mirror, whose contents depend on when it reconnects. */
+export function withoutMirror({ streams, configurations }: ServerContents): ServerContents {
+  const omit = <T>(items: Record<string, T>) =>
+    Object.fromEntries(Object.entries(items).filter(([name]) => name !== mirrorName));
+  return { streams: omit(streams), configurations: omit(configurations) };
 }
 
 /**

@@ -1,7 +1,11 @@
+import assert from 'node:assert/strict';
 import { cpSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { incidentsFolderName, storedFolderName } from '../../releases/fixtureRecord';
+import { basename, join } from 'node:path';
+import { mock } from 'node:test';
+import { checkStatus, planPruning } from '../../../src/engine';
+import { incidentContext as context, incidentsFolderName, storedFolderName } from '../../releases/fixtureRecord';
+import { useTempDir } from '../../support/disk/tempDir';
 
 /**
  * Gives a `describe` its own copy of a fixture's stored items, because reading a set creates a lock next to it. The
@@ -16,4 +20,23 @@ export function useFixtureCopy(folder: string): (...parts: string[]) => string {
   });
   after(() => rmSync(copy, { recursive: true, force: true }));
   return (...parts) => join(copy, ...parts);
+}
+
+/** Gives each test a copy of a stored location, and reads it as of the time at which it was written. */
+export function useLocation(fixture: string, { path, recordedAt }: { path: string; recordedAt: number }) {
+  const temp = useTempDir();
+  beforeEach(() => cpSync(join(fixture, storedFolderName, path), temp(), { recursive: true }));
+  return {
+    pathOf: (...names: string[]) => temp(context, ...names),
+    readStatus: async (acceptResets?: string[]) => {
+      const now = mock.method(Date, 'now', () => recordedAt);
+      const outcome = await checkStatus({ location: temp(), context, acceptResets }).finally(() => now.mock.restore());
+      assert.ok('result' in outcome, outcome.summary);
+      return { status: outcome.status, ...outcome.result };
+    },
+    listKeptSets: async () => {
+      const planned = await planPruning({ folders: [temp(context)], rule: { keepLast: 1 }, now: recordedAt });
+      return planned.flatMap(({ action, directory }) => (action === 'keep' ? basename(directory) : [])).reverse();
+    },
+  };
 }

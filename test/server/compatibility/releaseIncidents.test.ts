@@ -1,17 +1,16 @@
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { mock } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
-import { checkStatus, planPruning, readLocation, verifyBackup } from '../../../src/engine';
+import { planPruning, readLocation, verifyBackup } from '../../../src/engine';
 import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
 import { summarizeManifest } from '../../../src/engine/backupSet/manifest/summarizeManifest';
 import { readCatalogSet } from '../../../src/engine/catalog/readCatalogSet';
 import { decodeCatalogSet, encodeCatalogSet, indexHeading, readSetIndex } from '../../../src/engine/catalog/setIndex';
 import { incidentContext as context, readFixtures, storedFolderName, type Fixture } from '../../releases/fixtureRecord';
 import { createQueue, createRewoundStream } from '../../releases/incidentSteps';
-import { useTempDir } from '../../support/disk/tempDir';
 import {
   backupRequest,
   finishRun,
@@ -25,26 +24,8 @@ import { mainLocation, useToolSite, type ToolSite } from '../../support/history/
 import { withNatsServer } from '../../support/servers/natsServer';
 import { findTestedPatchVersion, natsServerVersions } from '../../support/servers/tools';
 import { readStream } from '../../support/streams/sampleStreams';
+import { useLocation } from './fixtureCopy';
 import { tierOfRelease } from './releaseTier';
-
-/** Gives each test a copy of a stored location, and reads it as of the time at which it was written. */
-function useLocation(fixture: string, { path, recordedAt }: { path: string; recordedAt: number }) {
-  const temp = useTempDir();
-  beforeEach(() => cpSync(join(fixture, storedFolderName, path), temp(), { recursive: true }));
-  return {
-    pathOf: (...names: string[]) => temp(context, ...names),
-    readStatus: async (acceptResets?: string[]) => {
-      const now = mock.method(Date, 'now', () => recordedAt);
-      const outcome = await checkStatus({ location: temp(), context, acceptResets }).finally(() => now.mock.restore());
-      assert.ok('result' in outcome, outcome.summary);
-      return { status: outcome.status, ...outcome.result };
-    },
-    listKeptSets: async () => {
-      const planned = await planPruning({ folders: [temp(context)], rule: { keepLast: 1 }, now: recordedAt });
-      return planned.flatMap(({ action, directory }) => (action === 'keep' ? basename(directory) : [])).reverse();
-    },
-  };
-}
 
 describe('among the incidents of a release,', () => {
   useSpareThread();

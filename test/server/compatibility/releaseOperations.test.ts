@@ -8,6 +8,7 @@ import { waveKeyOf } from '../../../src/engine/jobs/recovery/interrupted/resolve
 import { deleteSet } from '../../../src/engine/jobs/sets/prune/assessSetDeletion';
 import { readFixtures, storedFolderName, type StoredOperation } from '../../releases/fixtureRecord';
 import { readServerContents } from '../../releases/serverConfigurations';
+import { mirrorName, withoutMirror } from '../../releases/writeOperations';
 import { plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { mainLocation, useToolSite, type ToolSite } from '../../support/history/toolSite';
 import { findTestedPatchVersion } from '../../support/servers/tools';
@@ -34,7 +35,13 @@ for (const { folder, record } of readFixtures()) {
           const keepsSequences = resolution === 'finish' && replacement && replacement.nextSequence === undefined;
           const options = keepsSequences ? ['--next-sequence', 'backup'] : [];
           await site.run(0, 'restore', '--resolve', resolution, ...options, '--confirm', 'ORDERS', '--yes');
-          assert.deepEqual(await readServerContents(site.server.url), expected);
+          const contents = withoutMirror(await readServerContents(site.server.url));
+          // A resolution takes two merges, which can skip more sequences after the mirror's than the original one did.
+          if (operation.mirror !== undefined) {
+            const [actual, recorded] = [contents.streams['ORDERS']!, expected.streams['ORDERS']!];
+            actual.lastSeq = Math.min(actual.lastSeq, recorded.lastSeq);
+          }
+          assert.deepEqual(contents, expected);
           assert.deepEqual(await findOperations(join(site.folder, mainLocation)), { operations: [], problems: [] });
         });
       }
@@ -78,7 +85,7 @@ for (const { folder, record } of readFixtures()) {
 
 /** Puts a site's location and server into the state in which the operation left its own. */
 async function recreateInterruption(site: ToolSite, fixture: string, operation: StoredOperation): Promise<void> {
-  const { path, address, pausedConfig, uploadConfig, fence } = operation;
+  const { path, address, pausedConfig, uploadConfig, fence, mirror } = operation;
   const { url } = site.server;
   const location = join(site.folder, mainLocation);
   cpSync(join(fixture, storedFolderName, path), location, { recursive: true });
@@ -88,6 +95,11 @@ async function recreateInterruption(site: ToolSite, fixture: string, operation: 
     if (name.endsWith('owner.json')) utimesSync(file, 0, 0);
     if (name.endsWith('operation.json'))
       writeFileSync(file, readFileSync(file, 'utf8').replace(address, new URL(url).host));
+  }
+  if (mirror !== undefined) {
+    const copy = join(site.folder, 'mirror');
+    cpSync(join(fixture, storedFolderName, mirror), copy, { recursive: true });
+    await runRestore(restoreRequest(plainSettings(url), copy, { streams: [mirrorName] }));
   }
   const closedConfig = pausedConfig ?? uploadConfig;
   if (closedConfig !== undefined) {

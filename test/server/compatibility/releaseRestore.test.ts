@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
-import { readFixtures, type FixtureRecord, type StoredItem } from '../../releases/fixtureRecord';
+import { readFixtures, storedFolderName, type FixtureRecord, type StoredItem } from '../../releases/fixtureRecord';
+import { memoryStream } from '../../releases/fixtureStreams';
 import { readServerConfigurations, type ServerContents } from '../../releases/serverConfigurations';
+import { useTempDir } from '../../support/disk/tempDir';
 import { testKey, useKeys } from '../../support/encryption/testKeys';
 import { finishRun, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { useSpareThread } from '../../support/engine/useSpareThread';
@@ -13,7 +17,7 @@ import { useFixtureCopy } from './fixtureCopy';
 import { tierOfRelease } from './releaseTier';
 
 for (const { folder, record } of readFixtures()) {
-  const { commit, serverVersion, items } = record;
+  const { commit, serverVersion, items, memorySet } = record;
   // Server versions to restore to: the fixture's version and newer. An older server may not support the archive format
   // or a configuration field.
   const targets = natsServerVersions.filter((each) => each.localeCompare(serverVersion, 'en', { numeric: true }) >= 0);
@@ -37,6 +41,17 @@ for (const { folder, record } of readFixtures()) {
             for (const name of streams) assert.deepEqual(await readStream(url, name), contents.streams[name]);
             const restored = configurations.filter((key) => streams.includes(streamOf(key)));
             await assertConfigurations(url, contents, restored);
+          }));
+      }
+
+      if (memorySet !== undefined) {
+        const temp = useTempDir();
+        it('restore every message of a memory stream that was read through a consumer', () =>
+          withNatsServer({ version }, async ({ url }) => {
+            cpSync(join(folder, storedFolderName, memorySet.path), temp('set'), { recursive: true });
+            const overrides = { config: { storage: 'file' } };
+            await runRestore(restoreRequest(plainSettings(url), temp('set'), { overrides }));
+            assert.deepEqual(await readStream(url, memoryStream), memorySet.stream);
           }));
       }
 
