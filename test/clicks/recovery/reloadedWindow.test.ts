@@ -242,7 +242,7 @@ describe('A window that is reloaded while streams are closed', () => {
     this.timeout(2 * this.timeout());
     const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
     const streams = Array.from({ length: 20 }, (_, index) => `S${index + 10}`);
-    const { vscode, reloadDuring } = await openSite(url, streams, {
+    const { vscode, relay, location, reloadDuring } = await openSite(url, streams, {
       retention: RetentionPolicy.Limits,
       num_replicas: 1,
     });
@@ -269,7 +269,11 @@ describe('A window that is reloaded while streams are closed', () => {
     await vscode.review.repair('Delete and Replace', 'shop');
     await vscode.waitForNotification(/Restored \d+ streams into shop(?!.*had not reached)/);
     await eventually(async () => assert.deepEqual(await readPayloads(url, streams.at(-1)!), ['old']));
-    await eventually(async () => assert.deepEqual(await readFences(url), []));
+    // An opened stream can wait for the server's lock to delete its fence. If the stalled link fails first, a repair must do that.
+    const readPhases = async () => (await readFences(url)).map(({ state }) => state.phase);
+    await eventually(async () => assert.ok((await readPhases()).every((phase) => phase === 'verified')));
+    if ((await readPhases()).length > 0)
+      await tool.run(0, 'repair', '--yes', '--server', relay.url, '--name', 'shop', '--directory', location);
     await assertRestoredAndOpen(url, streams);
   });
 
