@@ -122,6 +122,7 @@ export {
 export { formatMessageCount } from './jobs/configuration/describeDeletions';
 export { canUndo, describeUnreturnedMessages } from './jobs/configuration/describeUndo';
 export { assessDrift, listUnsavedConsumers, toDriftResult } from './jobs/configuration/assessDrift';
+export { isWholeFolder } from './jobs/configuration/plan/planSource';
 export type { BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
 export type { BackupComparison, CompareBackupsRequest } from './jobs/configuration/compare/compareBackups';
 export type { CompareConfigurationRequest, LiveComparison } from './jobs/configuration/compare/compareLive';

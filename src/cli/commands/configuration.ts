@@ -4,6 +4,7 @@ import {
   backupConfiguration,
   compareConfiguration,
   expandStreamSelection,
+  isWholeFolder,
   toDriftResult,
   type OperationContext,
 } from '../../engine';
@@ -31,6 +32,7 @@ export async function runDrift(invocation: Invocation, ctx: OperationContext): P
   const streams = await expandStreamSelection(invocation, { settings, source }, ctx);
   const request = { settings, source, ...(streams && { streams }), defaultStream: onlyNamedStreamOf(invocation) };
   const excludeConsumers = invocation.flags['exclude-consumer'];
-  const result = toDriftResult(await compareConfiguration({ ...request, overrides, excludeConsumers }, ctx));
-  return { ...assessDrift(result, streams), result };
+  const comparison = await compareConfiguration({ ...request, overrides, excludeConsumers }, ctx);
+  const result = toDriftResult(comparison);
+  return { ...assessDrift(result, streams, isWholeFolder(comparison.source, request)), result };
 }

@@ -17,10 +17,12 @@ export function toDriftResult({ pairs, problems, source: { warnings } }: LiveCom
  * that all drift was found.
  *
  * @param requested Streams that the comparison was limited to. A misspelled name must not be reported as free of drift.
+ * @param canDelete Whether an apply of the same source can delete the items that it lacks. Default: false.
  */
 export function assessDrift(
   { compared, problems, warnings = [] }: CompareWithLiveResult,
   requested: readonly string[] = [],
+  canDelete = false,
 ): Assessment {
   if (problems.some(({ code }) => code === 'cancelled')) {
     return createAssessment('cancelled', 'The drift check was canceled.', []);
@@ -37,7 +39,7 @@ export function assessDrift(
     ...toFindings('warning', drifted.flatMap(describeDrift)),
     ...toFindings('note', compared.flatMap(describeIgnoredValues)),
     ...toFindings('note', suggestExclusion(compared)),
-    ...toFindings('note', suggestDeletion(compared)),
+    ...toFindings('note', canDelete ? suggestDeletion(compared) : []),
     ...warnings.map((advice) => ({ severity: 'warning' as const, ...advice })),
     ...toFindings('error', gaps, stepsFieldOf(problems)),
   ];

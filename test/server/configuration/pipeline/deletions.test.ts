@@ -40,6 +40,13 @@ for (const version of [newestV1Version, newestVersion]) {
       assert.match(await tool.apply(0, '--delete', 'ORDERS/old'), /already deleted: consumer old of ORDERS/);
     });
 
+    it('is not suggested by the drift of a backup set, which it would reject', async () => {
+      await setUp();
+      const { out } = await run(0, 'backup', '--directory', 'sets', '--exclude', 'OTHER', '--json');
+      const { directory } = (JSON.parse(out) as { result: { directory: string } }).result;
+      assert.doesNotMatch((await run(5, 'drift', directory, '--stream', 'OTHER')).out, /--delete/);
+    });
+
     it('deletes a stream, and prints the command that brings it back @quick', async () => {
       await setUp();
       remove('old.json', 'orders.json');

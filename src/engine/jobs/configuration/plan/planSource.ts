@@ -132,9 +132,9 @@ export async function planConfiguration(
 }
 
 /** Returns whether a source is meant to have all files. An undo folder has only those that one run has changed. */
-function isWholeFolder(
+export function isWholeFolder(
   { kind, path }: ConfigurationSource,
-  { file, source, root = source }: ConfigurationRequest,
+  { file, source, root = source }: Pick<ConfigurationRequest, 'file' | 'source' | 'root'>,
 ): boolean {
   const isFolder = kind === 'configurationFolder' || kind === 'accountFolder';
   return isFolder && file === undefined && root === source && !isUndoFolder(path);
