@@ -3,7 +3,7 @@ import { numbered } from '../../../support/engine/useMergeSite';
 import { gap, saved, useMirrorSite } from '../../../support/engine/useMirrorSite';
 import { eventually } from '../../../support/eventually';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
-import { newestVersion } from '../../../support/servers/tools';
+import { newestV1Version, newestVersion } from '../../../support/servers/tools';
 
 const newer = numbered('new', 5);
 
@@ -237,5 +237,21 @@ describe(`a mirror that a repair leaves out, on nats-server ${newestVersion}`, (
     assert.match(await merge('COPY', 'replace'), /Set --existing to merge/);
     await site.addMirror({ name: 'OTHER', mirror: { name: 'PLAIN' } });
     assert.match(await merge('OTHER'), /it mirrors PLAIN/);
+  });
+});
+
+describe(`a memory mirror on nats-server ${newestV1Version}`, () => {
+  let server: NatsServer;
+  before(async () => (server = await startNatsServer({ version: newestV1Version })));
+  after(() => server.stop());
+  const site = useMirrorSite(() => server.url);
+
+  it('is named by a repair without a merge command, which would fail', async () => {
+    await site.createGap({ mirror: { storage: 'memory' } });
+    await site.remove();
+    const output = await site.repair(3);
+    assert.match(output, /Mirror COPY may have later messages.* memory streams/);
+    assert.doesNotMatch(output, /--from-mirror/);
+    assert.deepEqual(await site.payloads(), saved);
   });
 });

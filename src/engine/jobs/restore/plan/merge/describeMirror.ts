@@ -19,11 +19,13 @@ export type UnusedMirror = {
   name: string;
   /** JSON text with the limits under which its messages would fit. */
   config?: string;
+  /** True if the server cannot take a snapshot of it, so that a requested merge would fail too. */
+  isUnsupported?: boolean;
 } & ({ obstacle: keyof typeof mirrorObstacles } | { cause: string });
 
 /** Names a mirror whose later messages do not return, with the merge that can still bring them back. */
 export function adviseOnUnusedMirror(stream: string, mirror: UnusedMirror, source: string): RestoreAdvice {
-  const { name, config } = mirror;
+  const { name, config, isUnsupported } = mirror;
   const goal = `merge the later messages of ${name} into ${stream}`;
   const steps: NextStep[] = [
     {
@@ -37,7 +39,12 @@ export function adviseOnUnusedMirror(stream: string, mirror: UnusedMirror, sourc
     },
   ];
   const opening = `Mirror ${name} may have later messages than the backup. They do not return`;
-  if ('cause' in mirror) return { text: `${opening}. ${withFinalPeriod(mirror.cause)}`, steps, isIncomplete: true };
+  if ('cause' in mirror)
+    return {
+      text: `${opening}. ${withFinalPeriod(mirror.cause)}`,
+      ...(!isUnsupported && { steps }),
+      isIncomplete: true,
+    };
   const canRequest = mirror.obstacle === 'changed' || mirror.obstacle === 'noSharedMessage';
   return { text: `${opening}, because ${mirrorObstacles[mirror.obstacle]}.`, ...(canRequest && { steps }) };
 }

@@ -2,7 +2,7 @@ import { rename } from 'node:fs/promises';
 import { inspectSource } from '../../../../backupSet/read/inspectSource';
 import type { SourceStream } from '../../../../backupSet/read/source';
 import { originStreamNamesOf } from '../../../../config/names/origins';
-import { BackupError, isCancelled, isDamageCode, messageOf } from '../../../../errors';
+import { BackupError, isCancelled, isDamageCode, messageOf, type ErrorCode } from '../../../../errors';
 import type { StreamConfig } from '../../../../model';
 import { bigintOf } from '../../../../nats/api/replies';
 import { optionName } from '../../../../util/userTerms';
@@ -25,6 +25,9 @@ import {
 import { adviseOnUnusedMirror, describeRestoredTail, mirrorObstacles, type UnusedMirror } from './describeMirror';
 import { withPlanningBackup } from './withPlanningBackup';
 import { toMergedArchive } from './writeMergedArchive';
+
+/** The server cannot take a snapshot of a mirror, such as one in memory before 2.15. */
+class UnsupportedMirrorError extends BackupError {}
 
 /**
  * Plans a restore with a temporary backup of each mirror that the request names. A mirror that cannot be used keeps no stream
@@ -94,7 +97,7 @@ async function backUpMirrors(
       else mirrors.set(stream, await backUpMirror(request, name, !isProven, backup, ctx));
     } catch (error) {
       if (isCancelled(error)) throw error;
-      unused.set(stream, { name, cause: messageOf(error) });
+      unused.set(stream, { name, cause: messageOf(error), isUnsupported: error instanceof UnsupportedMirrorError });
     }
   }
   return { mirrors, unused };
@@ -124,7 +127,11 @@ async function backUpMirror(
   owner: OpenedBackup,
   ctx: OperationContext,
 ): Promise<MirrorBackup> {
-  const refuse = (cause: string) => new BackupError('notSupported', `Mirror ${stream} cannot be backed up. ${cause}`);
+  const refuse = (cause: string, code?: ErrorCode) =>
+    new (code === 'notSupported' ? UnsupportedMirrorError : BackupError)(
+      'notSupported',
+      `Mirror ${stream} cannot be backed up. ${cause}`,
+    );
   return await withPlanningBackup({ settings, stream, refuse }, ctx, async (folder) => {
     const [saved] = (await inspectSource(folder, ctx.signal)).streams;
     if (saved === undefined) throw refuse('The server cannot take a snapshot of it.');

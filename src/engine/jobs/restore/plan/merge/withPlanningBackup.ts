@@ -1,6 +1,6 @@
 import { isPartial } from '../../../../backupSet/manifest/manifest';
 import { createTemporaryFolder } from '../../../../disk/temporary/temporaryFolder';
-import { fromPlainError, type BackupError } from '../../../../errors';
+import { fromPlainError, type BackupError, type ErrorCode } from '../../../../errors';
 import type { ConnectionSettings } from '../../../../model';
 import type { BackupResult } from '../../../../results/runResults';
 import { backup } from '../../../backup/backup';
@@ -10,8 +10,8 @@ import { withoutMessages, type OperationContext } from '../../../run/operationCo
 interface PlanningBackup {
   settings: ConnectionSettings;
   stream: string;
-  /** Returns the error for a stream that cannot be backed up. `cause` has whole sentences. */
-  refuse: (cause: string) => BackupError;
+  /** Returns the error for a stream that cannot be backed up. `cause` has whole sentences, and `code` is that of the backup. */
+  refuse: (cause: string, code?: ErrorCode) => BackupError;
 }
 
 /** Runs `body` with the folder of a temporary backup of a live stream. */
@@ -30,7 +30,7 @@ export async function withPlanningBackup<T>(
       saved !== undefined &&
       (saved.error ? isPartial(saved) && saved.error.code === 'changedMeanwhile' : saved.verified);
     if (directory === undefined || !isUsable)
-      throw refuse(saved?.error?.message ?? 'The server cannot take a snapshot of it.');
+      throw refuse(saved?.error?.message ?? 'The server cannot take a snapshot of it.', saved?.error?.code);
     return await body(directory);
   } finally {
     await folder.remove();
