@@ -56,7 +56,8 @@ export function assessEntryRestore({ bucket, entries, savedIn }: Omit<EntryResto
 function describeSavedValues(bucket: Bucket, source: string, entries: readonly RestoredEntry[]): Finding {
   const finding: Finding = { severity: 'note', text: `The previous values are saved in ${source}` };
   // The folder can also have the value of an entry that another client changed first. An undo would overwrite that change.
-  if (statusOf(entries) !== 'ok') return finding;
+  const hasFailed = entries.some(({ outcome }) => outcome === 'failed' || outcome === 'unknown');
+  if (hasFailed || !entries.some(({ outcome }) => outcome === 'restored')) return finding;
   const hasCreated = entries.some(({ outcome, overwritten }) => outcome === 'restored' && overwritten === undefined);
   const goal = `put the previous values back${hasCreated ? ` and keep the recreated ${entryNounOf(bucket)}s` : ''}`;
   return { ...finding, steps: [{ kind: 'restoreEntries', goal, stream: streamNameOf(bucket), source, keys: ['*'] }] };

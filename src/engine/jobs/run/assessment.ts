@@ -1,6 +1,8 @@
 import { isDamageCode, toPlainError, type PlainError } from '../../errors';
 import { stepsFieldOf, type NextStep } from '../../nextStep';
 import { redact } from '../../redact';
+import { groupBy } from '../../util/groupBy';
+import { joinFirstNames } from '../../util/text/format';
 import type { RunStatus } from './exitCodes';
 
 /**
@@ -54,7 +56,20 @@ export type Assessment = Judgement & RunReport;
 export function createAssessment(status: RunStatus, summary: string, findings: Finding[]): Assessment {
   const toLine = ({ kind, stream, namesStream, text }: Finding) =>
     (kind === 'failed' || kind === 'canceled') && !namesStream ? `${stream}: ${text}` : text;
-  return { status, details: findings.map(toLine), summary, findings, ...stepsFieldOf(sortBySeverity(findings)) };
+  const details = combineCancellations(findings).map(toLine);
+  return { status, details, summary, findings, ...stepsFieldOf(sortBySeverity(findings)) };
+}
+
+/** Combines the cancellations that differ only in their stream, because a large account would get hundreds of lines. */
+function combineCancellations(findings: readonly Finding[]): Finding[] {
+  const groups = groupBy(findings, (each) =>
+    each.kind === 'canceled' ? each.text.replace(`stream ${each.stream} `, '') : Symbol(),
+  );
+  return [...groups.values()].flatMap(([first, ...others]) => {
+    if (first === undefined || others.length === 0) return first ?? [];
+    const names = others.map(({ stream = '' }) => stream);
+    return { ...first, text: `${first.text} The same applies to ${joinFirstNames(names, 10)}.` };
+  });
 }
 
 /** Returns one finding for each text that is present. */

@@ -1,5 +1,11 @@
 import assert from 'node:assert/strict';
-import { assessBackup, assessDrift, assessVerification, type StreamBackupResult } from '../../../../src/engine';
+import {
+  assessBackup,
+  assessDrift,
+  assessEntryRestore,
+  assessVerification,
+  type StreamBackupResult,
+} from '../../../../src/engine';
 import { createEmptyStreamResult } from '../../../../src/engine/jobs/backup/backupStreams';
 
 describe('run reports', () => {
@@ -29,6 +35,27 @@ describe('run reports', () => {
   it('mark a run as failed if it had nothing to process', () => {
     assert.equal(assessBackup({ streams: [], seconds: 1 }).status, 'failed');
     assert.equal(assessDrift({ compared: [], problems: [] }).status, 'failed');
+  });
+
+  it('offer the undo of a canceled restore of keys, unless a key has failed or none was written', () => {
+    const countSteps = (...outcomes: ('restored' | 'cancelled' | 'failed')[]) => {
+      const entries = outcomes.map((outcome, index) => ({ name: `key${index}`, outcome }));
+      return assessEntryRestore({ bucket: { kind: 'kv', name: 'B' }, entries, savedIn: '/saved' }).steps?.length ?? 0;
+    };
+    assert.equal(countSteps('restored', 'cancelled'), 1);
+    assert.equal(countSteps('restored', 'failed', 'cancelled'), 0);
+    assert.equal(countSteps('cancelled'), 0);
+  });
+
+  it('name the canceled streams of a backup in one line', () => {
+    const streams = ['A', 'B', 'C'].map((name) => ({
+      ...createEmptyStreamResult(name),
+      outcome: 'cancelled' as const,
+      error: { code: 'cancelled' as const, message: `The backup of stream ${name} was canceled.` },
+    }));
+    assert.deepEqual(assessBackup({ streams, seconds: 1 }).details, [
+      'A: The backup of stream A was canceled. The same applies to B and C.',
+    ]);
   });
 
   it('do not mark a backup as damaged if its verification was canceled', () => {
