@@ -115,6 +115,30 @@ eachServerTiered('a commit that adds a subject to a stream and its consumer @ver
     await assertEveryJobIsPending();
   });
 
+  it('adds no subject to an interest stream if the plan rejects its consumer @quick', async () => {
+    const stream = { ...queue, retention: 'interest' };
+    await create(stream, worker);
+    const invalid = {
+      ...worker,
+      durable_name: 'second',
+      filter_subject: 'jobs.new',
+      max_deliver: 1,
+      backoff: [1e9, 2e9],
+    };
+    assert.match(await apply({ ...stream, subjects: widerQueue.subjects }, worker, invalid), /would discard/);
+    assert.deepEqual((await jsm.streams.info('JOBS')).config.subjects, queue.subjects);
+  });
+
+  it('adds no subject to an interest stream if the creation of its consumer fails @quick', async () => {
+    const stream = { ...queue, retention: 'interest', max_consumers: 1 };
+    await create(stream);
+    const applyFiles = await plan({ ...stream, subjects: widerQueue.subjects }, widerWorker);
+    await jsm.consumers.add('JOBS', { durable_name: 'other', filter_subject: 'jobs.old' });
+    assert.match(await applyFiles(), /would discard/);
+    assert.equal(published, 0);
+    assert.deepEqual((await jsm.streams.info('JOBS')).config.subjects, queue.subjects);
+  });
+
   it('opens a new interest stream only once it has its consumer @quick', async () => {
     assert.equal(await apply({ ...widerQueue, retention: 'interest' }, widerWorker), '');
     await nc.jetstream().publish('jobs.new', '');

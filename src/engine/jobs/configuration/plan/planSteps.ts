@@ -11,6 +11,7 @@ import { joinNames } from '../../../util/text/format';
 import { describeSteps } from '../steps/describeSteps';
 import { listSteps, pausesPublishers } from '../steps/listSteps';
 import { isRequiredWait, replicasOf, type Step, type StreamChange, type StreamFacts } from '../steps/step';
+import { findMissingInterest } from '../steps/updateSteps';
 import { isSent, toRefusedItem, type PlannedConfiguration } from './plan';
 import type { PlannedServer } from './planner';
 import type { PlanAccount } from './readPlanAccount';
@@ -46,6 +47,7 @@ export async function planSteps(
     const steps = listSteps(change);
     const obstacle =
       findReplicaConflict(items, change) ??
+      findMissingInterest(change, items.filter(isRefusedConsumer)) ??
       findUnreplicatedConsumers(change, account) ??
       findPauseObstacle(change, steps) ??
       findWaitObstacle(stream, steps, account, servers) ??
@@ -62,6 +64,10 @@ export async function planSteps(
     revised.set(first, { ...first, facts, change: { ...first.change, procedure, ...pause } });
   });
   return { items: planned.map((item) => revised.get(item) ?? item), refused };
+}
+
+function isRefusedConsumer({ change }: PlannedConfiguration): boolean {
+  return change.kind === 'consumer' && change.action === 'refused';
 }
 
 function readFacts(stream: string, account: PlanAccount, server: PlannedServer, { down }: ServerSurvey): StreamFacts {

@@ -18,6 +18,7 @@ import type { PlannedConfiguration } from '../plan/plan';
 import { toStreamChange } from '../plan/planSteps';
 import { listSteps } from '../steps/listSteps';
 import { isRequiredWait, replicasOf, type Step } from '../steps/step';
+import { findMissingInterest } from '../steps/updateSteps';
 import { applyInDependencyOrder } from './applyInDependencyOrder';
 import { awaitSettled } from './awaitSettled';
 import { listRemainingFields, withStepState } from './failedSteps';
@@ -54,6 +55,7 @@ export class StreamRun {
   private readonly own: PlannedConfiguration | undefined;
   /** The consumers that have no outcome yet. */
   private consumers: PlannedConfiguration[];
+  private readonly failedConsumers = new Map<PlannedConfiguration, BackupError>();
   /** The steps that have not ended. */
   private steps: Step[];
   /** The configuration of the stream's latest request, and of the server's reply to it. */
@@ -94,6 +96,7 @@ export class StreamRun {
       const last = this.steps.findLast(({ kind }) => kind === 'stream');
       if (this.steps[0] !== last) await this.run.slots.run(() => this.assertCanFinish(own));
       while (this.steps[0] !== last) await this.runNextStep();
+      this.assertHasInterest(own);
     }));
   }
 
@@ -151,6 +154,13 @@ export class StreamRun {
     const consumers = this.steps.flatMap((step) => ('configs' in step ? step.configs : []));
     const names = [...new Set(consumers.map(({ durable_name: name }) => name))];
     await inParallel(names, maxConcurrentApiRequests, (name) => assertMayUpdate(api, this.stream, name));
+  }
+
+  private assertHasInterest({ live, wanted }: PlannedConfiguration): void {
+    const [cause] = this.failedConsumers.values();
+    const change = { live: live as StreamConfig | undefined, wanted: wanted as StreamConfig };
+    const obstacle = findMissingInterest(change, [...this.failedConsumers.keys()]);
+    if (cause && obstacle) throw new BackupError(cause.code, `Stream ${this.stream} was not updated. ${obstacle}`);
   }
 
   private async runNextStep(): Promise<void> {
@@ -243,7 +253,11 @@ export class StreamRun {
         .run(() => this.applyConsumer(item))
         .then(
           (applied) => succeed(item, applied),
-          (error: unknown) => fail(item, toBackupError(error)),
+          (thrown: unknown) => {
+            const error = toBackupError(thrown);
+            this.failedConsumers.set(item, error);
+            fail(item, error);
+          },
         ),
     );
   }

@@ -16,6 +16,7 @@ import { toNormalForm } from '../../../config/verdict/server/normalForm';
 import { findUncoveredSubjects, gainsSubjects } from '../../../config/verdict/server/subjectChecks';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../model';
 import { serverRules } from '../../../nats/api/serverRules';
+import { joinNames } from '../../../util/text/format';
 import { awaitNewConsumers, dependsOnEarlierChange, isRequiredWait, replicasOf } from './step';
 import type { Step, StreamChange, UpdatePurpose } from './step';
 
@@ -208,12 +209,7 @@ export class UpdateSteps {
       live !== undefined || wanted.retention === 'interest' || (consumer['deliver_policy'] ?? 'all') !== 'all';
     // Before 2.10, the server rejects a filter that matches no subject of the stream.
     if (!serverRules(change.version).supportsClosedUpload) return false;
-    if (!change.consumers.some((each) => gainsSubjects(each) && isAtRisk(each))) return false;
-    const before = effectiveSubjects(subjectConfigOf(from));
-    const after = effectiveSubjects(subjectConfigOf(wanted));
-    const ids = new Set(from.sources?.map(sourceIdOf));
-    const gainsSource = wanted.sources?.some((source) => !ids.has(sourceIdOf(source))) === true;
-    return gainsSource || findUncoveredSubjects(after, before).length > 0;
+    return change.consumers.some((each) => gainsSubjects(each) && isAtRisk(each)) && gainsInput(from, wanted);
   }
 
   /** Returns whether the first request needs the end of an earlier change, or should not be sent if a later wait would fail. */
@@ -229,6 +225,26 @@ export class UpdateSteps {
     const isBlocked = isMove || startsInterest || (unsettled === 'changing' && (scale !== 0 || endsInterest));
     return (isBlocked && !hasDownServer) || dependsOnEarlierChange(change);
   }
+}
+
+function gainsInput(from: StreamConfig, wanted: StreamConfig): boolean {
+  const before = effectiveSubjects(subjectConfigOf(from));
+  const after = effectiveSubjects(subjectConfigOf(wanted));
+  const ids = new Set(from.sources?.map(sourceIdOf));
+  const gainsSource = wanted.sources?.some((source) => !ids.has(sourceIdOf(source))) === true;
+  return gainsSource || findUncoveredSubjects(after, before).length > 0;
+}
+
+/** Returns why an interest stream must not gain a subject or a source, if that may be meant for a consumer that is not applied. */
+export function findMissingInterest(
+  { live, wanted }: Pick<StreamChange, 'live' | 'wanted'>,
+  unapplied: StreamChange['consumers'],
+): string | undefined {
+  const names = unapplied.filter(gainsSubjects).map((each) => each.wanted.durable_name ?? '');
+  if (names.length === 0 || live === undefined || wanted?.retention !== 'interest') return undefined;
+  return gainsInput(withoutApplyMark(live), wanted)
+    ? `It would discard the messages of its new subjects or sources, so apply these consumers first: ${joinNames(names)}.`
+    : undefined;
 }
 
 /** Returns whether a size limit removes old messages. Under limits retention, finished messages would then evict the backlog. */
