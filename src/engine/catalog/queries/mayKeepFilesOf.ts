@@ -1,16 +1,33 @@
 import type { Manifest } from '../../backupSet/manifest/manifest';
+import type { StreamInfo } from '../../model';
 import { decodeDeployment, mayBeSameDeployment, type Deployment } from '../judgement/deployment';
+import { decodeSample } from '../streamSample';
+
+interface RestoredServer {
+  deployment: Deployment;
+  /** Whether the connected server, whose ID `deployment` has, is the one that stores the streams. */
+  isHandledLocally: boolean;
+  streams: readonly StreamInfo[];
+}
 
 /**
  * Returns whether a server may still have the files of a backup's missing stream, which a restore would overwrite. It does not
  * if the backup is from another server, was taken for the deletion of that stream, or is newer than the server's last start.
- *
- * @param isHandledLocally Whether the connected server, whose ID `live` has, is the one that stores the streams.
  */
-export function mayKeepFilesOf(manifest: Manifest | undefined, live: Deployment, isHandledLocally: boolean): boolean {
+export function mayKeepFilesOf(manifest: Manifest | undefined, server: RestoredServer, isRepair: boolean): boolean {
+  const { deployment: live, isHandledLocally, streams } = server;
   if (manifest?.safety === 'delete') return false;
   if (manifest?.verdict === undefined) return true;
   const origin = decodeDeployment(manifest.verdict['deployment']);
   if (isHandledLocally && origin.serverId === live.serverId) return false;
-  return mayBeSameDeployment(origin, live) || origin.name === live.name;
+  if (mayBeSameDeployment(origin, live) || origin.name === live.name) return true;
+  // A server without a name has a new ID after its restart, so at another address only its streams identify it.
+  if (![origin, live].every(({ name, serverId }) => name === serverId)) return false;
+  const creationTimes = new Map(streams.map(({ config, created }) => [config.name, Date.parse(created)]));
+  return (
+    isRepair ||
+    manifest.streams.some(
+      ({ name, sample = {} }) => creationTimes.get(name) === Date.parse(decodeSample(sample).created ?? ''),
+    )
+  );
 }

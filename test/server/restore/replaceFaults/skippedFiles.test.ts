@@ -108,6 +108,25 @@ describe('restoring a stream whose files the server may have skipped at startup'
         assert.deepEqual(await consume(server.url, 'ORDERS', 'billing', 43), range(9, 51));
       });
 
+  it('keeps the files if a repair reaches an unnamed server at another address', async () => {
+    await start();
+    await backUpAndContinue();
+    await skip();
+    await selectLink();
+    assert.match(await run(3, 'repair', '--yes'), /that the server had skipped/);
+    assert.equal((await readInfo()).state.messages, 50);
+  });
+
+  it('keeps the files at another address if the server still has another stream of the backup', async () => {
+    await start();
+    await createNumberedStream(server.url, 'OTHER', 1);
+    await backUpAndContinue();
+    await skip();
+    await selectLink();
+    assert.match(await run(3, 'restore', '--stream', 'ORDERS', '--yes'), /that the server had skipped/);
+    assert.equal((await readInfo()).state.messages, 50);
+  });
+
   it('is reported by every command until it is open', async () => {
     await start();
     await backUpAndContinue();

@@ -30,11 +30,16 @@ export async function planStoredFiles(
   api: JetStreamApi,
   streams: PlannedStream[],
   { account, listing }: RestoreTarget,
-  { manifest, followsDeletion, isTrial }: RestoreRequest & { manifest: Manifest | undefined },
+  { manifest, followsDeletion, isTrial, isRepair = false }: RestoreRequest & { manifest: Manifest | undefined },
 ): Promise<PlannedStream[]> {
   // A cluster keeps the assignment of a skipped stream, so that stream is never missing.
   if (api.clustered || followsDeletion || isTrial) return streams;
-  const mayKeepFiles = mayKeepFilesOf(manifest, identifyDeployment(api), api.isHandledLocally);
+  const server = {
+    deployment: identifyDeployment(api),
+    isHandledLocally: api.isHandledLocally,
+    streams: listing.streams,
+  };
+  const mayKeepFiles = mayKeepFilesOf(manifest, server, isRepair);
   const sourcing = api.rules.identifiesSourcesByCreationTime ? listing.streams : [];
   return await inParallel(streams, maxConcurrentLoads, async (planned) => {
     const { name, action, renamedFrom, upload, discardsUpload } = planned;
