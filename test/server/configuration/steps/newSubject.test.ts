@@ -139,6 +139,14 @@ eachServerTiered('a commit that adds a subject to a stream and its consumer @ver
     assert.deepEqual((await jsm.streams.info('JOBS')).config.subjects, queue.subjects);
   });
 
+  it('creates no interest stream if the plan rejects its consumer @quick', async () => {
+    const invalid = { ...widerWorker, max_deliver: 1, backoff: [1e9, 2e9] };
+    assert.match(await apply({ ...widerQueue, retention: 'interest' }, invalid), /would discard/);
+    assert.equal(published, 0);
+    await assert.rejects(jsm.streams.info('JOBS'), /not found/);
+    assert.equal(await apply({ ...widerQueue, retention: 'interest' }, widerWorker), '');
+  });
+
   it('opens a new interest stream only once it has its consumer @quick', async () => {
     assert.equal(await apply({ ...widerQueue, retention: 'interest' }, widerWorker), '');
     await nc.jetstream().publish('jobs.new', '');

@@ -160,7 +160,8 @@ export class StreamRun {
     const [cause] = this.failedConsumers.values();
     const change = { live: live as StreamConfig | undefined, wanted: wanted as StreamConfig };
     const obstacle = findMissingInterest(change, [...this.failedConsumers.keys()]);
-    if (cause && obstacle) throw new BackupError(cause.code, `Stream ${this.stream} was not updated. ${obstacle}`);
+    if (cause && obstacle)
+      throw new BackupError(cause.code, `Stream ${this.stream} was not ${live ? 'updated' : 'opened'}. ${obstacle}`);
   }
 
   private async runNextStep(): Promise<void> {

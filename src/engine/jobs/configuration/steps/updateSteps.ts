@@ -235,15 +235,15 @@ function gainsInput(from: StreamConfig, wanted: StreamConfig): boolean {
   return gainsSource || findUncoveredSubjects(after, before).length > 0;
 }
 
-/** Returns why an interest stream must not gain a subject or a source, if that may be meant for a consumer that is not applied. */
+/** Returns why an interest stream must not be opened, or gain a subject or a source, if that may be meant for a consumer that is not applied. */
 export function findMissingInterest(
   { live, wanted }: Pick<StreamChange, 'live' | 'wanted'>,
   unapplied: StreamChange['consumers'],
 ): string | undefined {
   const names = unapplied.filter(gainsSubjects).map((each) => each.wanted.durable_name ?? '');
-  if (names.length === 0 || live === undefined || wanted?.retention !== 'interest') return undefined;
-  return gainsInput(withoutApplyMark(live), wanted)
-    ? `It would discard the messages of its new subjects or sources, so apply these consumers first: ${joinNames(names)}.`
+  if (names.length === 0 || wanted?.retention !== 'interest') return undefined;
+  return live === undefined || gainsInput(withoutApplyMark(live), wanted)
+    ? `It would discard the messages of its new subjects or sources, so it needs these consumers: ${joinNames(names)}.`
     : undefined;
 }
 
