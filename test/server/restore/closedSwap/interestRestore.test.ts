@@ -128,11 +128,11 @@ describe(`a plain restore into an account with at most 8 streams on nats-server 
     assert.deepEqual([result?.outcome, result?.compared, result?.advice], ['restored', 'equal', undefined]);
   });
 
-  it('closes interest streams together although plain uploads lie between them', async () => {
+  it('closes interest streams together, after the plain uploads that lie between them', async () => {
     await loseStreams(site, { AUDIT: RetentionPolicy.Interest, ...limitsStreams('B', 'C') });
     const { subjects } = await restoreAndWatch(site);
     const uploads = subjects.flatMap((each) => /^STREAM\.RESTORE\.(AUDIT|ORDERS|B|C)$/.exec(each)?.[1] ?? []);
-    assert.deepEqual(uploads.slice(-2).toSorted(), ['B', 'C']);
+    assert.deepEqual(uploads.slice(-2).toSorted(), ['AUDIT', 'ORDERS']);
   });
 });
 
