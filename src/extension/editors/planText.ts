@@ -95,7 +95,7 @@ export function renderPlan(
     ...renderSafetyBackups(page, entries, toRelativePath),
     '',
     ...renderButtons(buttons),
-    ...renderFileProblems(page),
+    ...renderFileProblems(page, toRelativePath),
     ...sectionOrder.flatMap((part) => renderSection(part, entries)),
     ...renderButtons(adviceButtons),
     ...notes.map((text) => styled('detail', text)),
@@ -289,10 +289,12 @@ function renderSection(part: PlanSection, entries: readonly PlanEntry[]): PageLi
   return [styled('heading', title), ...renderPlanEntries(sorted), ''];
 }
 
-function renderFileProblems({ plan }: PlanPage): PageLine[] {
+function renderFileProblems({ plan }: PlanPage, toRelativePath: (path: string) => string): PageLine[] {
   // Each message names its file and line.
   const lines = [
-    ...plan.problems.map(({ message }) => styled('error', `  ${message}`)),
+    ...plan.problems.map(({ file, message }) =>
+      styled('error', `  ${message.replace(file, () => toRelativePath(file))}`),
+    ),
     ...(plan.warnings ?? []).map(({ text }) => styled('warning', `  ${text}`)),
   ];
   if (lines.length === 0) return [];

@@ -257,7 +257,7 @@ describe('renderPlan', () => {
       '1 to create, 1 file unusable. Nothing has been sent.',
       '',
       'Files that could not be used (1)',
-      '  /w/config/x.json, line 3, is not JSON.',
+      '  config/x.json, line 3, is not JSON.',
       '',
     ]);
   });
