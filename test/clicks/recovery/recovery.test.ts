@@ -50,14 +50,15 @@ describe('Recovery view in the workbench', () => {
     return vscode;
   }
 
-  it('scales a stream with a single copy to at most the number of servers', async () => {
+  it('scales a stream with a single copy, and marks the count that has too few servers', async () => {
     await createStreamOnN3('UNSAVED');
     const vscode = await openWorkbench();
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
     await vscode.clickRowButton('Recovery', /^UNSAVEDsingle copy/, 'Scale Replicas…');
     await vscode.quickPickRow('Stays available if one server is lost.').waitFor();
     await vscode.screenshot('recovery-scale');
-    assert.doesNotMatch(await vscode.quickInput.innerText(), /two servers/);
+    assert.doesNotMatch(await vscode.quickPickRow('3').innerText(), /too few/);
+    assert.match(await vscode.quickPickRow('5').innerText(), /too few servers online/);
     await vscode.pickQuickPick('3');
     await eventually(async () => assert.match(await vscode.editorText(), /UNSAVED[^]*num_replicas/));
   });

@@ -84,10 +84,10 @@ export class ContextPrompts {
     return !(await withWaitingIndicator(t('Connecting to {0}', context), isClustered));
   }
 
-  /** Returns the replica counts that the cluster may have enough servers for. */
-  async filterReplicaCounts(context: string, counts: readonly number[]): Promise<number[]> {
+  /** Returns the highest replica count that the cluster appears to have servers for, if that is known and below `wanted`. */
+  async findMaxReplicas(context: string, wanted: number): Promise<number | undefined> {
     const title = t('Reading the streams of {0}', context);
-    return await withWaitingIndicator(title, this.access.filterReplicaCounts(context, counts));
+    return await withWaitingIndicator(title, this.access.findMaxReplicas(context, wanted));
   }
 
   /** Returns the server or cluster that a context leads to, or undefined if it does not respond. */

@@ -81,8 +81,14 @@ async function chooseReplicas(
     [3, t('Stays available if one server is lost.')],
     [5, t('Stays available if two servers are lost.')],
   ]);
-  const counts = await contexts.filterReplicaCounts(context, [...details.keys()]);
-  const choices = counts.map((count) => ({ label: String(count), detail: details.get(count) ?? '', value: count }));
+  const max = (await contexts.findMaxReplicas(context, Math.max(...details.keys()))) ?? Infinity;
+  // A count above the maximum stays a choice, because a cluster also places replicas on servers that are down.
+  const choices = [...details].map(([count, detail]) => ({
+    label: String(count),
+    ...(count > max && { description: t('too few servers online') }),
+    detail,
+    value: count,
+  }));
   return await pickOne(t('Replicas of {0}', formatStreamNameOrCount(streams)), t('How many replicas?'), choices);
 }
 

@@ -69,13 +69,11 @@ export class ContextAccess {
     return await this.withApi(context, (api) => Promise.resolve(api.clustered));
   }
 
-  /** Returns the replica counts that the cluster may have enough servers for. */
-  async filterReplicaCounts(context: string, counts: readonly number[]): Promise<number[]> {
-    const planned = counts.map((count) => ({ num_replicas: count }));
-    const max = await this.withApi(context, async (api) =>
-      findMaxReplicas(api, (await api.listStreams()).streams, planned),
+  /** Returns the highest replica count that the cluster appears to have servers for, if that is known and below `wanted`. */
+  async findMaxReplicas(context: string, wanted: number): Promise<number | undefined> {
+    return await this.withApi(context, async (api) =>
+      findMaxReplicas(api, (await api.listStreams()).streams, [{ num_replicas: wanted }]),
     );
-    return counts.filter((count) => count <= (max ?? Infinity));
   }
 
   async identifyDeployment(context: string): Promise<Deployment> {
