@@ -129,6 +129,8 @@ export interface FoundReset {
   mayBeRepaired?: true;
   /** Sentences that name both servers. Present if that backup came from another server or account than this one. */
   serverChange?: string;
+  /** Sentence that names both accounts. Present if that backup is known to be of another account than this one. */
+  otherAccount?: string;
   /** Present if the stream or its server does not seem to be the one that was backed up before. */
   mismatch?: StreamMismatch;
 }

@@ -106,10 +106,11 @@ export function describeDataLoss(
 
 /** Returns the sentences that announce the data loss that a backup of one account has found. */
 export function describeFoundLoss(context: string, resets: readonly FoundReset[], outcome?: BackupOutcome): string {
-  const backups = resets.map(({ stream, messages, isVerified, mismatch }) => ({
+  const backups = resets.map(({ stream, messages, isVerified, mismatch, otherAccount }) => ({
     stream,
     messages,
     mismatch,
+    otherAccount,
     isDamaged: !isVerified,
   }));
   return describeDataLoss(context, backups, outcome);

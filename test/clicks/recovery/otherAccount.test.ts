@@ -36,4 +36,16 @@ describe('the repair of a context whose credentials belong to another account', 
     await vscode.waitForNotification(/Restored/);
     assert.deepEqual(await site.listStreams('staging'), ['LEDGER']);
   });
+
+  it('names both accounts in the notification of a backup', async () => {
+    await site.run(0, 'backup', '--context', 'accounts/billing.json', '--directory', 'workspace/jetstream-backups');
+    await site.addStream('staging', 'DRAFTS');
+    const billing = { url: site.server().url, user: 'staging', password: 'secret' };
+    const vscode = cleanUp(await openWithContexts(site.folder(), { billing }), (each) => each.close());
+    await vscode.openContainer('JetStream');
+    await vscode.clickRowButton('Contexts', /^billing/, 'Back Up Account');
+    const result = await vscode.waitForNotification(/The backup succeeded/);
+    assert.match(await result.innerText(), /Edit Context[^]*does not match its earlier backups.*STAGING/);
+    assert.doesNotMatch(await result.innerText(), /lost data|Accept Data Loss/);
+  });
 });

@@ -11,7 +11,7 @@ import { mayBeDrainedRestore } from '../../catalog/judgement/repairLosses';
 import type { Sighting } from '../../catalog/judgement/replaySteps';
 import { ignoreUnreadable } from '../../catalog/logs/catalogFolder';
 import { appendToHistory } from '../../catalog/logs/historyLog';
-import { describeServerChange } from '../../catalog/queries/describeServerChange';
+import { describeOtherAccount, describeServerChange } from '../../catalog/queries/describeServerChange';
 import { findMismatches } from '../../catalog/queries/findMismatches';
 import { isDataRestorePoint } from '../../catalog/restorePoint';
 import { decodeSample, toLiveSample } from '../../catalog/streamSample';
@@ -230,6 +230,7 @@ function toFoundReset(
     return undefined;
   const isVerified = catalog.isGood(point);
   const serverChange = kind === 'partialLoss' ? undefined : describeServerChange(point.set, deployment);
+  const otherAccount = describeOtherAccount(point.set.verdict?.deployment, deployment);
   const mayBeRepaired = kind === 'partialLoss' && point.sample && mayBeDrainedRestore(point.sample, sighting?.sample);
   return {
     stream,
@@ -241,6 +242,7 @@ function toFoundReset(
     ...(kind !== 'partialLoss' && mayBeCleanup(point, sighting?.sample) && { mayBeCleanup: true }),
     ...(mayBeRepaired && { mayBeRepaired }),
     ...(serverChange !== undefined && { serverChange }),
+    ...(otherAccount !== undefined && { otherAccount }),
   };
 }
 
