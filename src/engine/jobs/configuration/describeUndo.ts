@@ -41,16 +41,17 @@ export function describeUndo(result: RestoreConfigurationResult): Finding[] {
 function describeLoss(stream: string, items: readonly AppliedChange[], savedIn: string | undefined): Finding {
   const count = formatDeletedCount(items);
   const deletion = items.every(({ deleted }) => deleted?.exact)
-    ? `Deleted ${count} from ${stream}.`
-    : `The change deletes up to ${count} from ${stream}.`;
+    ? `Deleted ${count} from ${stream}`
+    : `The change deletes up to ${count} from ${stream}`;
+  // A notification shows only the first sentence.
   if (savedIn === undefined)
-    return { severity: 'warning', text: `${deletion} They cannot be brought back, unless an earlier backup has them.` };
+    return { severity: 'warning', text: `${deletion} without a safety backup. Only an earlier backup can have them.` };
   const unsaved = Math.max(...items.map((each) => each.unsaved ?? 0));
   const saved =
     unsaved === 0
       ? 'They were'
       : `Except for ${countOf(unsaved, 'message')} that arrived after its safety backup, they were`;
-  const text = `${deletion} ${saved} saved in ${savedIn}`;
+  const text = `${deletion}. ${saved} saved in ${savedIn}`;
   return { severity: unsaved === 0 ? 'note' : 'warning', text, ...stepsFieldOf(items) };
 }
 

@@ -32,7 +32,7 @@ describe('applying an edit that deletes messages', () => {
     assert.match(await plan(0), /safety backup of ORDERS is taken first/);
     assert.match(dryRun, /--update-streams --confirm ORDERS/);
     const applied = await runInShell(findPrintedCommand(dryRun));
-    assert.doesNotMatch(applied, /cannot be brought back/);
+    assert.doesNotMatch(applied, /cannot be brought back|without a safety backup/);
     assert.equal(await count(), 5);
     for (const command of listPrintedCommands(applied)) await runInShell(`${command} --yes --confirm ORDERS`);
     assert.equal(await count(), 20);
@@ -42,7 +42,7 @@ describe('applying an edit that deletes messages', () => {
     await fill();
     assert.match((await run(2, 'apply', 'nats', '--update-streams')).log, /add --yes --confirm ORDERS$/m);
     const output = await apply(0, '--confirm', 'ORDERS', '--no-backup-first');
-    assert.match(output, /Deleted 15 messages from ORDERS\. They cannot be brought back/);
+    assert.match(output, /Deleted 15 messages from ORDERS without a safety backup/);
     assert.doesNotMatch(output, /To undo/);
   });
 

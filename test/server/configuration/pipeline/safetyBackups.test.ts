@@ -88,7 +88,7 @@ describe('the safety backup before an update that deletes messages', () => {
       assert.deepEqual([await count(), streams], [20, ['ORDERS']]);
       assert.match(
         await runInShell(findPrintedCommand(log)),
-        /Deleted 15 messages from ORDERS\. They cannot be brought back/,
+        /Deleted 15 messages from ORDERS without a safety backup/,
       );
       assert.equal(await count(), 5);
     });
