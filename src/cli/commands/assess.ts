@@ -119,12 +119,13 @@ function parseConsumerPath(path: string): { stream: string; name: string } {
   return { stream, name };
 }
 
-function formatStreamTable({ streams, onlyInBackups = [] }: RecoveryReport): string[] {
+function formatStreamTable({ streams, onlyInBackups = [], closedStreams = [] }: RecoveryReport): string[] {
+  const closed = new Set(closedStreams.map(({ name }) => name));
   const formatTime = (backup: VerifiedBackup | undefined) =>
     restorableBackupOf(backup)?.startedAt.replace(/\.\d+Z$/, 'Z') ?? 'none';
   const toRow = (stream: StreamRecovery) => [
     stream.name,
-    statusLabels[statusOf(stream)],
+    statusLabels[closed.has(stream.name) && riskOf(stream) === undefined ? 'paused' : statusOf(stream)],
     `${stream.current} of ${stream.replicas}`,
     formatTime((stream.repair?.loss && stream.repair.backup) ?? stream.lastVerifiedBackup),
   ];

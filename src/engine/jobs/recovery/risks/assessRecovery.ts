@@ -33,6 +33,7 @@ import { discoverStreams, listStreamsIfMetaLeader, type ListedStreams } from './
 import { findDifferingReplicas } from './findDifferingReplicas';
 import { findSuspectReplicas, type SuspectReplica } from './findShortReplicas';
 import { findLimitsInReach } from './limitsInReach';
+import { listPausedByApply } from './listPausedByApply';
 import { evaluateMetaQuorum, findUnmatchedServers, selectOwnAccount } from './metaGroup';
 import type { RecoveryRequest } from './recoveryRequest';
 import { findRestoreLeftovers, type AccountObservation } from './restoreLeftovers';
@@ -230,7 +231,11 @@ async function buildReport(
   const { otherAccount, ...owner } = await compareOwner(api, catalog?.regularSets[0]?.verdict?.deployment);
   const target = otherAccount ? { ...live, deployment: { ...live.deployment, ...owner } } : live;
   const withRepair = createRepairLookup(catalog === undefined ? [] : await planRepair(catalog, target));
-  const closed = new Map([...(listing ? listClosedStreams(listing) : []), ...listLoadedStreams(live, catalog)]);
+  const closed = new Map([
+    ...(listing ? listClosedStreams(listing) : []),
+    ...listLoadedStreams(live, catalog),
+    ...listPausedByApply(listed.streams),
+  ]);
   const backupOnlyStreams = live.isComplete
     ? findBackupOnlyStreams(live.streams, backups)
         .filter(({ name }) => !closed.has(name))
