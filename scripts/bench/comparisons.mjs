@@ -121,7 +121,7 @@ export async function measureRestore(
       await measure(operation, implementation, () => implementation.restore(url, folder));
       break;
     } catch (error) {
-      // In a cluster, the NATS CLI gives up if its first chunk overtakes the subscription of the stream's leader.
+      // In a cluster, a restore of the NATS CLI occasionally fails at its first chunk, and it does not retry.
       if (implementation !== nats || !/no responders/.test(messageOf(error)) || attempt === maxNatsAttempts)
         throw error;
       logStatus(topic, 'the restore of the NATS CLI failed with "no responders", and is repeated');
