@@ -38,8 +38,8 @@ for (const { folder, record } of readFixtures()) {
           const contents = withoutMirror(await readServerContents(site.server.url));
           // A resolution takes two merges, which can skip more sequences after the mirror's than the original one did.
           if (operation.mirror !== undefined) {
-            const [actual, recorded] = [contents.streams['ORDERS']!, expected.streams['ORDERS']!];
-            actual.lastSeq = Math.min(actual.lastSeq, recorded.lastSeq);
+            const actual = contents.streams['ORDERS']!;
+            actual.lastSeq = Math.min(actual.lastSeq, expected.streams['ORDERS']!.lastSeq);
           }
           assert.deepEqual(contents, expected);
           assert.deepEqual(await findOperations(join(site.folder, mainLocation)), { operations: [], problems: [] });
