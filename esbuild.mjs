@@ -15,8 +15,8 @@ const production = flags.has('--production');
 /** @type {import('esbuild').TransformOptions & import('esbuild').BuildOptions} */
 const output = {
   platform: 'node',
-  // The oldest VS Code version that engines.vscode allows runs extensions on Node 20.
-  target: 'node20',
+  // The oldest VS Code version that engines.vscode allows runs extensions on Node 22.
+  target: 'node22',
   format: 'cjs',
   minify: production,
   legalComments: 'none',

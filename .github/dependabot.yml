@@ -10,7 +10,7 @@ updates:
       compatible:
         update-types: [minor, patch]
     ignore:
-      # These types describe the oldest supported VS Code and Node, so they change only with "engines".
+      # These types describe the oldest supported VS Code and its Node.js, so they change only with "engines".
       - dependency-name: '@types/vscode'
       - dependency-name: '@types/node'
         update-types: ['version-update:semver-major', 'version-update:semver-minor']

@@ -1,6 +1,5 @@
-// Starts a repository script on a machine that has only git, npm and Node 20.18 or later. This file runs on that Node
-// before node_modules exists, so it uses only built-in modules. It installs the packages, then starts Node 24 from the
-// npm package `node`. VS Code also runs extensions on Node 24.
+// Starts a repository script on a machine that has only git, npm and Node.js. This file runs before node_modules exists, so
+// it uses only built-in modules. It installs the packages, then starts the script.
 import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, readFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
@@ -11,18 +10,16 @@ export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
 const isWindows = process.platform === 'win32';
 
-/** Path of Node 24 from the npm package `node`. It exists once {@link launch} has installed the packages. */
-export const node24Path = join(root, 'node_modules', 'node', 'bin', isWindows ? 'node.exe' : 'node');
+const minNodeVersion = 26;
 
 /**
- * Runs `script` (relative to scripts/) on Node 24 with this process's arguments, and forwards its exit code.
+ * Runs `script` (relative to scripts/) with this process's arguments, and forwards its exit code.
  * @param {string} script
  */
 export async function launch(script) {
   try {
     requireSupportedNode();
     installPackages();
-    requireNode24();
     process.exitCode = await runToCompletion(join(root, 'scripts', script), process.argv.slice(2));
   } catch (error) {
     console.error(error instanceof Error ? error.message : error);
@@ -31,14 +28,15 @@ export async function launch(script) {
 }
 
 function requireSupportedNode() {
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  if (major > 20 || (major === 20 && minor >= 18)) return;
-  throw new Error(`Node ${process.version} is too old: install Node 20.18 or newer (https://nodejs.org).`);
+  if (Number.parseInt(process.versions.node) >= minNodeVersion) return;
+  throw new Error(
+    `Node.js ${process.version} is too old: install Node.js ${minNodeVersion} or later (https://nodejs.org).`,
+  );
 }
 
 function installPackages() {
   const modules = join(root, 'node_modules');
-  if (existsSync(modules) && isInstalled(modules) && existsSync(node24Path)) return;
+  if (existsSync(modules) && isInstalled(modules)) return;
   if (existsSync(modules) && lstatSync(modules).isSymbolicLink()) {
     console.log(
       'packages: node_modules differs from package-lock.json, but is left unchanged because it is a symbolic link',
@@ -78,29 +76,19 @@ function isInstalled(modules) {
 }
 
 /**
- * Throws if Node 24 is unavailable. An install script provides the binary, and npm may be configured to skip such
- * scripts.
- */
-function requireNode24() {
-  const result = existsSync(node24Path) ? spawnSync(node24Path, ['--version'], { encoding: 'utf8' }) : undefined;
-  if (result?.stdout?.startsWith('v24.')) return;
-  const statusText = result === undefined ? 'is missing' : `is ${result.stdout?.trim() || result.error?.message}`;
-  throw new Error(
-    `Node 24 (${node24Path}) ${statusText}. It comes with the install script of the npm package "node": allow install scripts\n` +
-      '(npm config get ignore-scripts must print false) and run "npm ci" again.',
-  );
-}
-
-/**
  * @param {string} script
  * @param {string[]} args
  * @returns {Promise<number>} the exit code
  */
 function runToCompletion(script, args) {
-  // Make programs that the script starts by name (npx, npm, node) resolve to the repository's own copies first.
-  const path = [dirname(node24Path), join(root, 'node_modules', '.bin'), process.env['PATH']].join(delimiter);
+  // Make programs that the script starts by name resolve to this Node.js and the repository's own copies first.
+  const path = [dirname(process.execPath), join(root, 'node_modules', '.bin'), process.env['PATH']].join(delimiter);
   const env = { ...process.env, PATH: path, ...buildProxyEnv() };
-  const child = spawn(node24Path, ['--enable-source-maps', script, ...args], { cwd: root, env, stdio: 'inherit' });
+  const child = spawn(process.execPath, ['--enable-source-maps', script, ...args], {
+    cwd: root,
+    env,
+    stdio: 'inherit',
+  });
   for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP'])) {
     // On Windows, the console also sends Ctrl-C to the child, and `kill` would terminate it before it can clean up.
     process.on(signal, () => (isWindows && signal === 'SIGINT') || child.kill(signal));

@@ -24,7 +24,7 @@ function installBuildPackages() {
 }
 
 /**
- * Works around a fault in npm 10 and 11. The nested install inherits `--global`, so it replaces the package's folder
+ * Works around a fault in npm 11. The nested install inherits `--global`, so it replaces the package's folder
  * with a link to the temporary clone. npm would then unpack the package through that link, delete the clone, and report
  * success.
  */

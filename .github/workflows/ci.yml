@@ -16,8 +16,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          # The oldest supported version. The installation test runs the command-line tool on it.
-          node-version: 20
+          node-version: 26
           cache: npm
       - uses: actions/cache@v6
         with:
@@ -44,7 +43,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm ci --no-audit --no-fund
       - run: npm run package
@@ -67,12 +66,12 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       # The scripts build a NATS program with Go if it has no release for this platform.
       - uses: actions/setup-go@v7
         with:
-          go-version: stable
+          go-version: '1.27'
           cache: false
       - uses: actions/cache/restore@v6
         with:

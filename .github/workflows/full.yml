@@ -33,7 +33,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - uses: actions/cache@v6
         with:
@@ -46,7 +46,7 @@ jobs:
       # The tests build their applications with Go.
       - uses: actions/setup-go@v7
         with:
-          go-version: stable
+          go-version: '1.27'
           cache-dependency-path: test/support/application/*/go.sum
       # The scripts install these packages only as root.
       - name: Install Wine and the MQTT clients

@@ -23,7 +23,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - name: Check that the version is new and in the changelog
         run: |
           version=$(jq -r .version package.json)
@@ -77,7 +77,7 @@ jobs:
     steps:
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - uses: actions/download-artifact@v8
         with:
           name: vsix
@@ -87,7 +87,6 @@ jobs:
           client-id: ${{ vars.AZURE_CLIENT_ID }}
           tenant-id: ${{ vars.AZURE_TENANT_ID }}
           allow-no-subscriptions: true
-      # --oidc needs vsce 4, which needs Node 22. package.json has vsce 3, so that Node 20 can build the VSIX.
       - run: npx --yes --ignore-scripts @vscode/vsce@4.1.1 publish "$AUTHENTICATION" --packagePath jetstream-backup.vsix
         env:
           AUTHENTICATION: ${{ vars.AZURE_CLIENT_ID != '' && '--azure-credential' || '--oidc' }}
@@ -101,7 +100,7 @@ jobs:
     steps:
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - uses: actions/download-artifact@v8
         with:
           name: vsix
@@ -117,10 +116,9 @@ jobs:
     permissions:
       id-token: write
     steps:
-      # Trusted publishing needs npm 11.5.1 or later, which comes with Node 24.
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - uses: actions/download-artifact@v8
         with:
           name: tarball

@@ -32,12 +32,12 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       # The scripts build a NATS server with Go if it has no release.
       - uses: actions/setup-go@v7
         with:
-          go-version: stable
+          go-version: '1.27'
           cache: false
       - uses: actions/cache/restore@v6
         with:
@@ -51,21 +51,18 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { node: 22, npm: 10 }
-          - { node: 24, npm: 11 }
-          - { node: 26, npm: 12 }
+        npm: [11, 12]
     runs-on: ubuntu-latest
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
       # The scripts build a NATS program with Go if it has no release.
       - uses: actions/setup-go@v7
         with:
-          go-version: stable
+          go-version: '1.27'
           cache: false
       - run: npm install --global npm@${{ matrix.npm }}
       - run: npm run demo -- --once

@@ -1,6 +1,6 @@
 # Put the tarball (jetstream-backup-<version>.tgz) next to this file, then run:
 #   docker build --tag registry.example.com/jetstream-backup:latest .
-FROM node:24-slim
+FROM node:26-slim
 COPY jetstream-backup-*.tgz /tmp/jetstream-backup.tgz
 RUN npm install --global --ignore-scripts /tmp/jetstream-backup.tgz
 RUN install --directory --owner=1000 --group=1000 /backups

@@ -24,7 +24,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - name: Install the tool
         run: npm install --global --ignore-scripts --allow-remote=all '${{ vars.TOOL_URL }}'
       - name: Write the credentials

@@ -1,6 +1,5 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { build as bundle } from 'esbuild';
 import { root } from '../launch.mjs';
 import { runProgramOrThrow } from '../tools/runProgram.mjs';
 import { runTimed } from '../tools/say.mjs';
@@ -13,19 +12,8 @@ export async function build() {
     Promise.all([
       runProgramOrThrow(process.execPath, [compiler, '-b'], { cwd: root }),
       runProgramOrThrow(process.execPath, ['esbuild.mjs', '--production'], { cwd: root }),
-      convertToCommonJs('@exodus/bytes/encoding-lite.js'),
     ]),
   );
-}
-
-/**
- * Writes a CommonJS copy of a package's ES module to where the code in `out` finds it first. Host tests load the engine
- * without its bundle, and the oldest VS Code cannot require an ES module.
- * @param {string} name
- */
-async function convertToCommonJs(name) {
-  const outfile = join(root, 'out', 'node_modules', name);
-  await bundle({ absWorkingDir: root, entryPoints: [name], outfile, bundle: true, platform: 'node', format: 'cjs' });
 }
 
 /**

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { extract } from 'tar';
 import { root } from '../launch.mjs';
@@ -7,8 +7,8 @@ import { runProgram, runProgramOrThrow } from './runProgram.mjs';
 import { runTimed } from './say.mjs';
 
 /**
- * Returns the folder with the `dist` and `package.json` of a commit. The commit's own script bundles it once, with the
- * packages of this checkout.
+ * Returns the folder with the `dist` and `package.json` of a commit. The commit's own script bundles it once, with its own
+ * packages.
  * @param {string} revision
  */
 export async function getReleaseTool(revision) {
@@ -32,7 +32,7 @@ async function bundle(commit, target) {
   mkdirSync(source);
   await runProgramOrThrow('git', ['archive', '--output', file, commit], { cwd: root });
   await extract({ file, cwd: source });
-  symlinkSync(join(root, 'node_modules'), join(source, 'node_modules'), 'junction');
+  await runProgramOrThrow('npm', ['ci', '--include=dev', '--ignore-scripts', '--no-audit'], { cwd: source });
   await runProgramOrThrow(process.execPath, ['esbuild.mjs', '--production'], { cwd: source });
   for (const name of ['dist', 'package.json']) renameSync(join(source, name), join(target, name));
   rmSync(source, { recursive: true });

@@ -2,7 +2,6 @@ import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { node24Path } from '../launch.mjs';
 import { killGroup } from '../tools/processTree.mjs';
 import { killOnExit, runProgramOrThrow } from '../tools/runProgram.mjs';
 
@@ -38,7 +37,7 @@ export async function startVscodeServer(options) {
   const args = [...commonArguments(options), '--host', '127.0.0.1', '--port', '0', '--connection-token', token];
   if (options.trust !== false) args.push('--disable-workspace-trust');
   if (options.testDriver) args.push('--enable-smoke-test-driver');
-  const child = spawn(node24Path, args, {
+  const child = spawn(process.execPath, args, {
     env: { ...process.env, EXTENSIONS_GALLERY: '{"serviceUrl":""}', ...options.env },
     stdio: ['ignore', 'pipe', 'pipe'],
     detached: process.platform !== 'win32',
@@ -74,7 +73,7 @@ export async function startVscodeServer(options) {
 export async function installVsix(options, vsix) {
   const args = [...commonArguments(options), '--install-extension', vsix];
   const env = { EXTENSIONS_GALLERY: '{"serviceUrl":""}' };
-  await runProgramOrThrow(node24Path, args, { env });
+  await runProgramOrThrow(process.execPath, args, { env });
 }
 
 /** @param {VscodeServerOptions} options */

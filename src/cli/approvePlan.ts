@@ -6,7 +6,7 @@ import {
   type Confirmation,
   type ConfirmationKind,
 } from '../engine';
-import { countOf, groupBy, quoteShellWord } from '../engine/helpers';
+import { countOf, quoteShellWord } from '../engine/helpers';
 import { formatFlag } from './formatFlags';
 import { clearProgress, printPlan, toTerminalText } from './output';
 import type { Invocation } from './readArguments';
@@ -93,7 +93,7 @@ export async function approvePlan(invocation: Invocation, plan: PlanToApprove, s
     return;
   }
   const effects = unconfirmed.flatMap((name) => listEffects(plan, name));
-  const totals = [...groupBy(effects, ({ kind }) => kind)].flatMap(
+  const totals = [...Map.groupBy(effects, ({ kind }) => kind)].flatMap(
     ([kind, all]) => effectTexts[kind].total?.(countOf(new Set(all.map(({ stream }) => stream)).size, 'stream')) ?? [],
   );
   const text = ['Nothing was changed.', ...totals, ...wildcardNote, `To proceed, add ${missing.join(' ')}`].join(' ');

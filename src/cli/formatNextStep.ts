@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { collectSteps, type NextStep } from '../engine';
-import { asOfTimeOf, countOf, groupBy, joinNames, quoteShellWord } from '../engine/helpers';
+import { asOfTimeOf, countOf, joinNames, quoteShellWord } from '../engine/helpers';
 import { commandTable, fileSelection, placement, recipients } from './commandTable';
 import { formatApplyFlags, keepKeys, repeatCommand, repeatWithoutBackup } from './formatApplyFlags';
 import { formatFlag, repeatFlags } from './formatFlags';
@@ -69,7 +69,9 @@ export async function formatNextSteps(
 function joinResolutions(steps: readonly FormattedStep[]): FormattedStep[] {
   const flagOf = (step: FormattedStep) =>
     step.kind === 'resolve' ? formatFlag('stream', step.stream).map(quoteShellWord).join(' ') : '';
-  const groups = groupBy(steps, (step) => (step.kind === 'resolve' ? step.command.replace(flagOf(step), '') : step));
+  const groups = Map.groupBy(steps, (step) =>
+    step.kind === 'resolve' ? step.command.replace(flagOf(step), '') : step,
+  );
   return [...groups.values()].flatMap((group) => {
     const [first] = group;
     if (first?.kind !== 'resolve' || group.length === 1) return group;

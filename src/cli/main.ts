@@ -17,20 +17,17 @@ async function main(args: string[]): Promise<number> {
     return invalidExitCode;
   }
   if (isNodeTooOld()) {
-    process.stderr.write(`Node.js ${process.versions.node} is too old. Install Node.js 20.18 or later.\n`);
+    process.stderr.write(`Node.js ${process.versions.node} is too old. Install Node.js 26 or later.\n`);
     return failedExitCode;
   }
   const threads = prepareProcess(args);
   return await (await import('./runCommandLine.js')).runCommandLine(args, threads);
 }
 
-/**
- * Returns whether Node.js is older than 20.3, which added `AbortSignal.any`. Versions 20.3 to 20.17 are accepted, because
- * they only ignore the TLS option `allowPartialTrustChain`.
- */
+/** Returns whether Node.js is older than that of the oldest VS Code, so that the engine would fail. */
 function isNodeTooOld(): boolean {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  return major < 20 || (major === 20 && minor < 3);
+  return major < 22 || (major === 22 && minor < 15);
 }
 
 // A closed log pipe must not abort a backup.

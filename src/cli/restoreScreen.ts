@@ -13,15 +13,7 @@ import {
   type RestorePlan,
   type RestoreResult,
 } from '../engine';
-import {
-  countOf,
-  formatAge,
-  groupBy,
-  groupDigits,
-  isInsideFolder,
-  joinFirstNames,
-  withFinalPeriod,
-} from '../engine/helpers';
+import { countOf, formatAge, groupDigits, isInsideFolder, joinFirstNames, withFinalPeriod } from '../engine/helpers';
 import { formatTable } from './output';
 
 const maxRows = 8;
@@ -79,7 +71,7 @@ export class RestoreScreen {
 
 /** Returns one line for each set of streams. */
 function formatOwnWarnings(notes: readonly GroupedNote[]): string[] {
-  return [...groupBy(notes, ({ streams }) => joinFirstNames(streams, maxNames))].map(
+  return [...Map.groupBy(notes, ({ streams }) => joinFirstNames(streams, maxNames))].map(
     ([names, group]) => `${names && `${names}: `}${group.map(({ text }) => withFinalPeriod(text)).join(' ')}`,
   );
 }

@@ -28,7 +28,6 @@ export { EventLoopYielder, mapYielding } from './util/async/eventLoopYielder';
 export { bucketOf, bucketSubjectsOf, entryNounOf, streamNameOf } from './util/bucketNames';
 export { dayMs } from './util/dayMs';
 export { areStreamPatterns, checkStreamNames, findPatternProblem } from './util/existingName';
-export { groupBy } from './util/groupBy';
 export { isInsideFolder } from './util/paths';
 export { isLeaderless } from './util/isLeaderless';
 export { isObject } from './util/isObject';

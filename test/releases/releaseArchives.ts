@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { create, extract } from 'tar';
+import { createSync, extractSync } from 'tar';
 import { repositoryRoot } from '../support/servers/tools';
 
 export const releasesFolder = join(repositoryRoot, 'test', 'fixtures', 'releases');
@@ -32,7 +32,7 @@ export function archivePathOf(commit: string): string {
 /** Stores the contents of a folder as the archive of a release, without owners and times. */
 export function packRelease(commit: string, folder: string): void {
   const file = archivePathOf(commit);
-  create({ file, cwd: folder, sync: true, gzip: { level: 9 }, portable: true, noMtime: true }, readdirSync(folder));
+  createSync({ file, cwd: folder, gzip: { level: 9 }, portable: true, noMtime: true }, readdirSync(folder));
 }
 
 /** Returns the folder with a release's files. All processes of a test run share it, so tests must work on copies. */
@@ -43,7 +43,7 @@ export function unpackRelease(commit: string): string {
   if (existsSync(folder)) return folder;
   const partial = mkdtempSync(`${folder}-`);
   try {
-    extract({ file, cwd: partial, sync: true, strict: true });
+    extractSync({ file, cwd: partial, strict: true });
     renameSync(partial, folder);
   } catch (error) {
     rmSync(partial, { recursive: true, force: true });

@@ -1,4 +1,3 @@
-import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import type { JsonValue } from '../../src/engine/model';
 import { testSeed } from './mutation/seededRandom';
@@ -9,13 +8,12 @@ export async function assertProperty<T>(
   check: (input: T) => unknown,
   numRuns = 500,
 ): Promise<void> {
-  const property = fc.asyncProperty(fc.record<T>(inputs, { noNullPrototype: true }), async (input) => {
+  const property = fc.property(fc.record<T>(inputs, { noNullPrototype: true }), async (input) => {
     await check(input);
   });
-  const report = fc.defaultReportMessage(
-    await fc.check(property, { seed: testSeed, numRuns, includeErrorInReport: true }),
-  );
-  if (report !== undefined) assert.fail(`Repeat with JETSTREAM_TEST_SEED=${testSeed}. ${report}`);
+  await fc.assert(property, { seed: testSeed, numRuns }).catch((error: Error) => {
+    throw new Error(`Repeat with JETSTREAM_TEST_SEED=${testSeed}. ${error.message}`, { cause: error.cause });
+  });
 }
 
 /** Generates texts of a few pieces, so that two of them often collide or overlap. */

@@ -1,4 +1,4 @@
-import { list } from 'tar';
+import { entries } from 'tar';
 
 /**
  * Returns the content of the first matching file in a `.tar.gz` archive. Throws if there is none.
@@ -6,18 +6,8 @@ import { list } from 'tar';
  * @param {(name: string) => boolean} matches
  * @returns {Promise<Buffer>}
  */
-export function readFileFromTar(archive, matches) {
-  return new Promise((resolve, reject) => {
-    const parser = list({
-      strict: true,
-      noResume: true,
-      onReadEntry: (entry) => {
-        if (entry.type === 'File' && matches(entry.path)) resolve(entry.concat());
-        else entry.resume();
-      },
-    });
-    parser.on('error', reject);
-    parser.on('end', () => reject(new Error('the file is not in the tar archive')));
-    parser.end(archive);
-  });
+export async function readFileFromTar(archive, matches) {
+  for await (const entry of entries(archive, { strict: true }))
+    if (entry.type === 'File' && matches(entry.path)) return Buffer.from(await entry.bytes());
+  throw new Error('the file is not in the tar archive');
 }

@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { basename, dirname, join, sep } from 'node:path';
 import { BackupError, ContextStore, listBackupNames, messageOf } from '../../engine';
-import { foldCase, groupBy, joinNames, matchesPattern } from '../../engine/helpers';
+import { foldCase, joinNames, matchesPattern } from '../../engine/helpers';
 import { applyAsOf } from '../applyAsOf';
 import { listCredentialSources } from '../connectionFields';
 import { findContext, parseContextReference } from '../findContext';
@@ -42,7 +42,7 @@ export async function selectAccounts(
   const values = (await Promise.all(selection.values.map((value) => expandContext(value, invocation)))).flat();
   const references = values.map((value) => parseContextReference(value, '--context'));
   const accounts = new Map(references.map(({ name, path }) => [path ?? name, name]));
-  for (const [first, second] of groupBy([...accounts], ([, name]) => foldCase(name)).values())
+  for (const [first, second] of Map.groupBy([...accounts], ([, name]) => foldCase(name)).values())
     if (first && second) {
       const problem = first[1] === second[1] ? 'have the same name' : 'have names that differ only in case';
       throw usageError(

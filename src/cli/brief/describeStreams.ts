@@ -1,6 +1,6 @@
 /** Sentences about groups of streams, whose length does not grow with the number of streams. */
 import type { LossFigures, NextStep } from '../../engine';
-import { countOf, formatAge, groupBy, groupDigits, joinFirstNames } from '../../engine/helpers';
+import { countOf, formatAge, groupDigits, joinFirstNames } from '../../engine/helpers';
 
 const maxNames = 6;
 /** Maximum number of findings of one kind that are all printed. A larger group is represented by its first finding. */
@@ -18,7 +18,7 @@ export function formatNames(names: readonly string[]): string {
 
 /** Returns the texts of findings. If many have the same kind, returns the first and names the streams of the others. */
 export function describeByKind(findings: readonly { kind: string; stream: string; text: string }[]): string[] {
-  return [...groupBy(findings, ({ kind }) => kind).values()].flatMap((group) => {
+  return [...Map.groupBy(findings, ({ kind }) => kind).values()].flatMap((group) => {
     const [first, ...others] = new Set(group.map(({ stream }) => stream));
     const texts = new Set(group.map(({ text }) => text));
     if (others.length < maxFullFindings) return [...texts];

@@ -10,7 +10,7 @@ import {
   type OperationContext,
   type SafetyReason,
 } from '../../engine';
-import { asOfTimeOf, countOf, formatBytes, groupBy, groupDigits, joinPath } from '../../engine/helpers';
+import { asOfTimeOf, countOf, formatBytes, groupDigits, joinPath } from '../../engine/helpers';
 import { runForAccounts } from '../accounts/runForAccounts';
 import { formatTable, type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
@@ -58,7 +58,7 @@ function listAdvice({ sets, unreadableSets, contextFolder }: BackupListing): str
 
 function formatSets({ sets, unreadableSets }: BackupListing): string[] {
   // A set with a problem keeps its own row.
-  const entries = groupBy(sets, (set) => (set.condition === 'good' && set.repairStarted) || set.directory);
+  const entries = Map.groupBy(sets, (set) => (set.condition === 'good' && set.repairStarted) || set.directory);
   const rows = [
     ...[...entries.values()].flatMap((group) => (group.length > 1 ? [toRepairRow(group)] : group.map(toSetRow))),
     ...unreadableSets.map(({ directory, exceedsLimit, isArchived }) => [

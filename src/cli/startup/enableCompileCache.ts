@@ -4,13 +4,12 @@ import { dirname, join } from 'node:path';
 import { findCacheFolder } from '../../engine/startup';
 
 /**
- * Keeps the compiled code of all threads for the next run, on Node.js 22.8 and later. Node.js runs that code unchecked, so the
+ * Keeps the compiled code of all threads for the next run. Node.js runs that code unchecked, so the
  * cache is used only if no other user can write to it.
  */
 export function enableCompileCache(): void {
   const cache = findCacheFolder();
-  const { enableCompileCache: enable } = module as { enableCompileCache?: (folder: string) => unknown };
-  if (cache === undefined || enable === undefined || process.env['NODE_COMPILE_CACHE'] !== undefined) return;
+  if (cache === undefined || process.env['NODE_COMPILE_CACHE'] !== undefined) return;
   const folder = join(cache, 'code');
   try {
     if (![folder, cache, dirname(cache)].every(isPrivate)) return;
@@ -21,7 +20,7 @@ export function enableCompileCache(): void {
   }
   // Worker threads read only the variable.
   process.env['NODE_COMPILE_CACHE'] = folder;
-  enable(folder);
+  module.enableCompileCache(folder);
 }
 
 /** Returns whether only this user can write to a folder, or can create it. Under `sudo`, the home folder can be another user's. */

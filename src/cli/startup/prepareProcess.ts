@@ -33,7 +33,7 @@ export function prepareProcess([command, ...args]: readonly string[]): WorkerThr
 }
 
 /**
- * Keeps V8 from holding over 200 MB of garbage while hundreds of streams are merged, or many keys are restored. On Node.js 24, the young generation grows to
+ * Keeps V8 from holding over 200 MB of garbage while hundreds of streams are merged, or many keys are restored. By default, the young generation grows to
  * 128 MB, and the old one to four times its live size.
  *
  * @param flags V8 flags, which affect all threads.

@@ -1,7 +1,6 @@
 import { dirname } from 'node:path';
 import type { JsonObject } from '../model';
 import type { MessageRange, RecoveryReport } from '../results/recoveryResults';
-import { groupBy } from '../util/groupBy';
 import type { Catalog } from './catalog';
 import { appendToHistory } from './logs/historyLog';
 import type { ResetAcceptance, StreamObservation } from './judgement/records';
@@ -39,7 +38,7 @@ export async function acceptResets(
     const folders = new Set(points.map(({ set }) => dirname(set.directory)));
     return [...folders].map((folder) => ({ folder, observation }));
   });
-  for (const [folder, entries] of groupBy(observed, (each) => each.folder)) {
+  for (const [folder, entries] of Map.groupBy(observed, (each) => each.folder)) {
     await appendToHistory(folder, context, { observations: entries.map(({ observation }) => observation) });
   }
 }
@@ -69,7 +68,7 @@ export async function recordAcceptances(context: string, resets: readonly Reset[
     const folders = new Set(reset.earlierPoints.map(({ set }) => dirname(set.directory)));
     return [...folders].map((folder) => ({ folder, acceptance: toAcceptance(reset) }));
   });
-  for (const [folder, group] of groupBy(entries, (each) => each.folder)) {
+  for (const [folder, group] of Map.groupBy(entries, (each) => each.folder)) {
     await appendToHistory(folder, context, { acceptances: group.map(({ acceptance }) => acceptance) });
   }
 }

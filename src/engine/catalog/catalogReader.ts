@@ -4,7 +4,6 @@ import { dataFolder } from '../backupSet/layout/layout';
 import { contextFolderIn } from '../backupSet/layout/names';
 import type { ScanOptions } from '../backupSet/location/location';
 import { inParallel } from '../util/async/inParallel';
-import { groupBy } from '../util/groupBy';
 import { Catalog } from './catalog';
 import type { HistoryLog } from './judgement/records';
 import { ignoreUnreadable } from './logs/catalogFolder';
@@ -123,7 +122,7 @@ export class CatalogReader {
     const { signal, checksAllSets = false, alsoChecks, selectsChecked, now = Date.now() } = options;
     const found: (CatalogSet | undefined)[] = [];
     // A set may have been deleted since it was found.
-    for (const [folder, group] of groupBy(directories, dirname))
+    for (const [folder, group] of Map.groupBy(directories, dirname))
       found.push(
         ...(await mapSets(folder, group, signal, (set) => this.sets.read(set, checksAllSets).catch(ignoreUnreadable))),
       );

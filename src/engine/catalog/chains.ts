@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { parentKeyOf, selectParentFolders } from '../backupSet/read/ancestorFinder';
+import { addToGroups } from '../util/addToGroups';
 import { EventLoopYielder } from '../util/async/eventLoopYielder';
-import { groupBy } from '../util/groupBy';
 import type { CatalogSet, RestorePoint } from './restorePoint';
 
 /** The dependencies between increments and the restore points that they continue. */
@@ -13,12 +13,12 @@ export class Chains {
     const parents = new Map<RestorePoint, RestorePoint>();
     const yielder = new EventLoopYielder();
     const chainSets = sets.filter(({ chainDepth }) => chainDepth !== undefined);
-    for (const siblings of groupBy(chainSets, ({ directory }) => dirname(directory)).values()) {
+    for (const siblings of Map.groupBy(chainSets, ({ directory }) => dirname(directory)).values()) {
       // A set that was duplicated under another name has the same keys as its original.
       const byKey = new Map<string, RestorePoint[]>();
       for (const { points } of siblings) {
         await yielder.yieldIfDue();
-        groupBy(points, ({ stream, reference }) => (reference ? parentKeyOf(stream, reference) : ''), byKey);
+        addToGroups(points, ({ stream, reference }) => (reference ? parentKeyOf(stream, reference) : ''), byKey);
       }
       for (const { points } of siblings) {
         await yielder.yieldIfDue();

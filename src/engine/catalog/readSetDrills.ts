@@ -1,7 +1,6 @@
 import { basename, dirname } from 'node:path';
 import type { SetSummary } from '../backupSet/manifest/summarizeManifest';
 import type { DrillRecord } from '../results/drillResults';
-import { groupBy } from '../util/groupBy';
 import { readDrillRecords, readProblemsBySet } from './logs/drillLog';
 
 /** The recorded drill outcomes of one set. */
@@ -25,8 +24,8 @@ export async function readSetDrills(
   });
   const problemsBySet = await readProblemsBySet(sets);
   const drills = new Map<string, SetDrills>();
-  for (const [folder, setsInFolder] of groupBy(sets, ({ directory }) => dirname(directory))) {
-    for (const [context, group] of groupBy(setsInFolder, (set) => set.context)) {
+  for (const [folder, setsInFolder] of Map.groupBy(sets, ({ directory }) => dirname(directory))) {
+    for (const [context, group] of Map.groupBy(setsInFolder, (set) => set.context)) {
       const passed = (await readDrillRecords(folder, context)).filter(({ exitCode }) => exitCode === 0);
       const lastPassedByName = new Map(passed.flatMap((record) => record.sets.map((name) => [name, record] as const)));
       for (const set of group) {

@@ -12,7 +12,6 @@ import { isStorageFailure } from '../storage/storage';
 import { readStoredFingerprint } from '../storage/storedFiles';
 import { throwIfAborted } from '../util/async/abort';
 import { inParallel } from '../util/async/inParallel';
-import { groupBy } from '../util/groupBy';
 import { IndexKeeper, type CachedSet } from './indexKeeper';
 import { ignoreUnreadable } from './logs/catalogFolder';
 import { readCatalogSet } from './readCatalogSet';
@@ -143,7 +142,7 @@ export class SetCache {
    * @throws BackupError `cancelled`, or a failure of the store.
    */
   async checkAll(sets: readonly string[], options: ScanOptions, skipsCostly = false): Promise<void> {
-    for (const [folder, group] of groupBy(sets, dirname)) {
+    for (const [folder, group] of Map.groupBy(sets, dirname)) {
       const remaining = new Map(group.map((set) => [basename(set), set]));
       const checkBatch = (batch: Iterable<[string, FileStates | undefined]>) =>
         mapSets(folder, [...batch], options.signal, async ([name, files]) => {

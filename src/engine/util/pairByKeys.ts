@@ -1,5 +1,3 @@
-import { groupBy } from './groupBy';
-
 /** Maps items to partners that have the same key. Each key function pairs what the earlier ones have left over. */
 export function pairByKeys<T>(
   items: readonly T[],
@@ -9,7 +7,7 @@ export function pairByKeys<T>(
   const pairs = new Map<T, T>();
   const unpaired = new Set(partners);
   for (const keyOf of keyFunctions) {
-    const candidates = groupBy(unpaired, keyOf);
+    const candidates = Map.groupBy(unpaired, keyOf);
     for (const item of items.filter((each) => !pairs.has(each))) {
       const partner = candidates.get(keyOf(item))?.shift();
       if (partner === undefined) continue;

@@ -14,7 +14,6 @@ import {
   type StreamRepair,
   type VerifiedBackup,
 } from '../../engine';
-import { groupBy } from '../../engine/helpers';
 import type { ComparedConfiguration, JetStreamVerbs } from '../api';
 import { readStreamsOption } from '../commands/options/backupOptions';
 import {
@@ -105,13 +104,13 @@ function createBackupsTool(sets: BackupSets): Tool {
         for (const entry of await catalog.selectRecoveryBackups()) entries.push(entry);
         for (const repair of await planRepair(catalog)) if (repair.action !== 'none') repairs.push(repair);
       }
-      const repairsByDirectory = groupBy(repairs, ({ backup }) => backup?.directory);
-      const entriesByLatestDirectory = groupBy(entries, ([, backup]) => latestBackupOf(backup)?.directory);
-      const entriesByPreResetDirectory = groupBy(
+      const repairsByDirectory = Map.groupBy(repairs, ({ backup }) => backup?.directory);
+      const entriesByLatestDirectory = Map.groupBy(entries, ([, backup]) => latestBackupOf(backup)?.directory);
+      const entriesByPreResetDirectory = Map.groupBy(
         entries.flatMap(([stream, backup]) => listBackupsBeforeResets(backup).map((each) => [stream, each] as const)),
         ([, { directory }]) => directory,
       );
-      const entriesByDamagedDirectory = groupBy(entries, ([, { isDamaged, directory }]) => isDamaged && directory);
+      const entriesByDamagedDirectory = Map.groupBy(entries, ([, { isDamaged, directory }]) => isDamaged && directory);
       const described = backups.map((backup) => ({
         ...backup,
         repairs: repairsByDirectory.get(backup.path)?.map(({ name }) => name),

@@ -11,7 +11,7 @@ import {
   type PlannedChange,
   type StreamChoice,
 } from '../../engine';
-import { groupBy, groupDigits } from '../../engine/helpers';
+import { groupDigits } from '../../engine/helpers';
 import { countOf, formatItemName, withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
 import { describeLoss } from '../ui/texts/describeLoss';
@@ -59,7 +59,9 @@ const maxNameLineWidth = 44;
  * them.
  */
 export function renderPlanEntries(entries: readonly PlanEntry[]): PageLine[] {
-  const entriesByDetails = groupBy(entries, (entry) => JSON.stringify([entry.change.kind, renderEntryDetails(entry)]));
+  const entriesByDetails = Map.groupBy(entries, (entry) =>
+    JSON.stringify([entry.change.kind, renderEntryDetails(entry)]),
+  );
   return [...entriesByDetails.values()].flatMap((group) => {
     const [first] = group;
     const details = first === undefined ? [] : renderEntryDetails(first);

@@ -8,7 +8,7 @@ import {
   type PlannedChange,
   type RestoreConfigurationResult,
 } from '../../engine';
-import { groupBy, groupDigits } from '../../engine/helpers';
+import { groupDigits } from '../../engine/helpers';
 import type { PlanPage } from '../services/documents/planPages';
 import { confirmationTexts } from '../ui/texts/confirmationTexts';
 import { describeOnlyOnServer } from '../ui/texts/describeOnlyOnServer';
@@ -203,7 +203,7 @@ function renderDeletionWarning({ state, plan }: PlanPage): string[] {
   if (state === 'cancelled' || state === 'applied') return [];
   const pending = listConfirmations(plan);
   const lossesByStream = sumLossesByStream(pending.filter(({ kind }) => kind !== 'deletesStream'));
-  const effects = [...groupBy(pending, ({ kind }) => kind)].flatMap(
+  const effects = [...Map.groupBy(pending, ({ kind }) => kind)].flatMap(
     ([kind, all]) => confirmationTexts[kind].headline?.(formatFirstNames(all.map(formatItemName), 5)) ?? [],
   );
   if (lossesByStream.length === 0) return effects;

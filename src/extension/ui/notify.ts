@@ -1,6 +1,5 @@
 import { commands, window } from 'vscode';
 import { isBackupError, isCancelled, messageOf, stepsOfError, type Finding, type PlainError } from '../../engine';
-import { groupBy } from '../../engine/helpers';
 import { commandId, type CommandTarget } from '../ids';
 import { createCommandTarget } from './commandTarget';
 import type { Summary } from './describeFindings';
@@ -169,7 +168,7 @@ export function createStepActions(
     toStepButtons([...steps, ...(error === undefined ? [] : stepsOfError(error))], own),
   );
   const actions: NotificationAction[] = [];
-  for (const [fullTitle, [button]] of [...groupBy(buttons, ({ title }) => title)].slice(0, maxStepActions)) {
+  for (const [fullTitle, [button]] of [...Map.groupBy(buttons, ({ title }) => title)].slice(0, maxStepActions)) {
     const fits = (title: string) => title.length <= maxTitleLength && actions.every((each) => each.title !== title);
     const title = [fullTitle, ...(button?.shorterTitles ?? [])].find(fits) ?? fullTitle;
     actions.push({ title: sanitizeLine(title), run: () => button && runStepButton(button) });

@@ -7,7 +7,6 @@ import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFil
 import { readUploadMarker, writeUploadMarker } from '../../../src/engine/backupSet/location/s3/uploadMarker';
 import { VerificationLog } from '../../../src/engine/catalog/logs/verificationLog';
 import { verifyBackup } from '../../../src/engine/jobs/sets/verify/verify';
-import { Deferred } from '../../../src/engine/util/async/deferred';
 import { deletedSetDirectories, runPrune } from '../../support/engine/catalogRun';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import {
@@ -28,7 +27,7 @@ const isManifestRequest = (request: ProxiedRequest, method: string) =>
 
 /** Returns a hook that holds the selected requests until `count` of them are open. It never ends if they are serial. */
 function holdUntilConcurrent(count: number, isSelected: (request: ProxiedRequest) => boolean): FaultHook {
-  const reached = new Deferred<undefined>();
+  const reached = Promise.withResolvers<undefined>();
   const keys = new Set<string>();
   return (request) => {
     if (!isSelected(request)) return undefined;

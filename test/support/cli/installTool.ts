@@ -44,7 +44,7 @@ export function runNpm(args: readonly string[], cwd: string): Promise<string> {
 /** Packs the checkout into `folder` and returns the tarball's path and files. Uses `dist` as it is, because other tests read it. */
 export async function packCheckout(folder: string): Promise<{ tarball: string; files: string[] }> {
   const args = ['pack', '--ignore-scripts', '--json', '--pack-destination', folder, '--cache', join(folder, 'cache')];
-  // npm 10 and 11 print an array, and npm 12 prints an object with the package's name as its key.
+  // npm 11 prints an array, and npm 12 prints an object with the package's name as its key.
   const [packed] = Object.values(JSON.parse(await runNpm(args, repositoryRoot)) as Record<string, PackedTarball>);
   assert.ok(packed);
   return { tarball: join(folder, packed.filename), files: packed.files.map(({ path }) => path) };

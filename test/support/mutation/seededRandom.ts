@@ -1,4 +1,5 @@
-import * as fc from 'fast-check';
+import { uniformInt } from 'pure-rand/distribution/uniformInt';
+import { xorshift128plus } from 'pure-rand/generator/xorshift128plus';
 
 /** Seed of the tests that accept another one. Default: 1. */
 export const testSeed = Number(process.env['JETSTREAM_TEST_SEED'] ?? 1);
@@ -10,16 +11,17 @@ const drawCount = 2 ** 32;
  * If the whole input can be chosen in advance, use `assertProperty`, which shrinks it after a failure.
  */
 export class SeededRandom {
-  private readonly draws: Iterator<number, number>;
+  private readonly generator: ReturnType<typeof xorshift128plus>;
 
   constructor(seed: number) {
-    const draws = fc.infiniteStream(fc.integer({ min: 0, max: drawCount - 1 }), { noHistory: true });
-    this.draws = fc.sample(draws, { seed, numRuns: 1, unbiased: true })[0]!;
+    this.generator = xorshift128plus(seed);
+    // The first values of neighboring seeds would be similar.
+    this.generator.jump();
   }
 
   /** Returns a number in [0, 1). */
   fraction(): number {
-    return this.draws.next().value / drawCount;
+    return uniformInt(this.generator, 0, drawCount - 1) / drawCount;
   }
 
   /** Returns an integer from 0 to `bound` - 1. */

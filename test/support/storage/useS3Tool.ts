@@ -58,7 +58,7 @@ export function useS3Tool(s3: S3Server = useS3Server()) {
       XDG_CONFIG_HOME: home,
       TMPDIR: home,
       NATS_URL: url,
-      // Starting the tool dominates these tests. Node.js 20 ignores this variable.
+      // Starting the tool dominates these tests.
       NODE_COMPILE_CACHE: folder('compile-cache'),
     };
     const line = [toolFile, ...args, '--directory', location, '--name', 'prod', '--json'];

@@ -84,8 +84,7 @@ export function measureCpuSlowdown(): number {
 
 /** Returns the CPU time of this thread in milliseconds. */
 function threadCpuTime(): number {
-  // Node 24, which runs the tests and VS Code, has threadCpuUsage. The typings are for Node 20, which the oldest
-  // supported VS Code uses.
+  // The typings are for the Node.js of the oldest supported VS Code, which lacks threadCpuUsage.
   const { threadCpuUsage } = process as typeof process & { threadCpuUsage?: () => NodeJS.CpuUsage };
   if (threadCpuUsage === undefined) throw new Error(`Node ${process.version} cannot report a thread's CPU time`);
   return toCpuMilliseconds(threadCpuUsage());

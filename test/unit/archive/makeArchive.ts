@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { WasmHighwayHash } from 'highwayhasher';
-import { Header } from 'tar/header';
+import { Header } from 'tar/core/raw';
 import { s2Header, encodeUncompressedS2Chunk } from '../../../src/engine/archive/s2/writeS2';
 
 const hasher = WasmHighwayHash.loadModule();

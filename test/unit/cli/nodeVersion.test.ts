@@ -12,15 +12,15 @@ describe('the command-line tool on an old Node.js @full', () => {
     return spawnSync(process.execPath, ['--require', temp('version.js'), main, ...args], { encoding: 'utf8' });
   }
 
-  for (const version of ['18.20.4', '20.2.0']) {
+  for (const version of ['20.20.2', '22.14.0']) {
     it(`names the required version on ${version}`, () => {
       const { status, stderr } = runOn(version, 'verify', temp('missing'));
-      assert.equal(stderr, `Node.js ${version} is too old. Install Node.js 20.18 or later.\n`);
+      assert.equal(stderr, `Node.js ${version} is too old. Install Node.js 26 or later.\n`);
       assert.equal(status, 1);
     });
   }
 
-  for (const version of ['20.3.0', '22.0.0']) {
+  for (const version of ['22.15.0', '26.0.0']) {
     it(`reads the command line on ${version}`, () => {
       assert.match(runOn(version, 'verify', '--no-such-flag').stderr, /--no-such-flag/);
     });

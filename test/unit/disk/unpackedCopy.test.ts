@@ -3,8 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, utimesSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { Header, type HeaderData } from 'tar/header';
-import { Pax } from 'tar/pax';
+import { Header, Pax, type HeaderData } from 'tar/core/raw';
 import { createUnpackedCopy } from '../../../src/engine/disk/packed/unpackedCopy';
 import { unpackTar } from '../../../src/engine/disk/packed/unpackTar';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -33,7 +32,7 @@ describe('unpacking a tar file', () => {
     await unpack(
       buildEntry({ path: '././@LongLink', type: 'NextFileHasLongPath' }, `${gnuName}\0`),
       buildEntry({ path: 'cut' }, 'gnu'),
-      new Pax({ path: paxName }).encode(),
+      Buffer.from(new Pax({ path: paxName }).encode()),
       buildEntry({ path: 'cut' }, 'pax'),
       buildEntry({ path: '/abs/a' }, 'absolute'),
       buildEntry({ path: 'linked', type: 'Link', linkpath: '/abs/a' }),

@@ -65,7 +65,9 @@ for (const code of ['EISDIR', 'ENOENT']) {
         writeFileSync(temp('outside', 'file'), 'secret');
         symlinkSync(temp('outside', 'folder'), temp('set', 'folder'));
         symlinkSync('folder/../file', temp('set', 'link'));
-        await assert.rejects(assertInsideFolder(temp('set'), temp('set', 'link')), { code: 'fileAccess' });
+        // Node.js 26 resolves the link correctly. With earlier versions, the result is rejected as another file.
+        const code = /^(archiveMismatch|fileAccess)$/;
+        await assert.rejects(assertInsideFolder(temp('set'), temp('set', 'link')), { code });
       });
 
       it('rejects a target that is a link to a set', async () => {

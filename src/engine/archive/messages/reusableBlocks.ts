@@ -1,5 +1,4 @@
 import type { ArchiveFormat } from '../../model';
-import { groupBy } from '../../util/groupBy';
 import { S2Decoder } from '../s2/s2Stream';
 import { s2Header } from '../s2/writeS2';
 import type { MessageIndex, Section, SeekPoint } from './messageIndex';
@@ -39,7 +38,7 @@ export function findReusableBlocks(index: MessageIndex, archive: ArchiveBytes): 
   const numberOf = ({ block, begin }: Section) => (format === 'v1' ? block : Math.floor(begin / v2BlockBytes));
   const blocks: ReusableBlock[] = [];
   let at = 0;
-  for (const [number, sections] of groupBy(index.sections, numberOf)) {
+  for (const [number, sections] of Map.groupBy(index.sections, numberOf)) {
     const { begin, firstSeq } = sections[0]!;
     const { end, lastSeq } = sections.at(-1)!;
     while (points[at]!.position < begin) at++;

@@ -1,5 +1,4 @@
-import { Header } from 'tar/header';
-import { Pax } from 'tar/pax';
+import { Header, Pax } from 'tar/core/raw';
 import { tarBlockSize } from '../bytes/tarBlocks';
 
 /** Maximum path length in the basic tar header. A longer path is in a preceding extended header. */

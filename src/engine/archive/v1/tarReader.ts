@@ -1,4 +1,4 @@
-import { Header } from 'tar/header';
+import { Header } from 'tar/core/raw';
 import { archiveDamagedError, archiveTruncatedError } from '../bytes/archiveErrors';
 import { limits, requireWithinLimit } from '../bytes/limits';
 import { tarBlockSize } from '../bytes/tarBlocks';

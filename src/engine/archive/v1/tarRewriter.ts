@@ -1,4 +1,4 @@
-import { Header } from 'tar/header';
+import { Header } from 'tar/core/raw';
 import type { ConsumerConfig, JsonObject, SequencePair, StreamConfig } from '../../model';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { archiveDamagedError } from '../bytes/archiveErrors';

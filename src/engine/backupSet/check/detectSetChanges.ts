@@ -3,7 +3,6 @@ import { setImmediate } from 'node:timers/promises';
 import { BackupError } from '../../errors';
 import { joinPath } from '../../storage/address';
 import { mapYielding, EventLoopYielder } from '../../util/async/eventLoopYielder';
-import { groupBy } from '../../util/groupBy';
 import { dataFolder, isSystemFolderName, manifestName } from '../layout/layout';
 import type { FileStates } from '../location/location';
 import { locationOf } from '../location/locationOf';
@@ -105,7 +104,7 @@ export async function detectSetChanges(set: string, options: DetectionOptions = 
   return {
     stamp,
     problems: [...changed, ...unlistedFolders],
-    byStream: groupBy(
+    byStream: Map.groupBy(
       changed.filter(({ stream }) => stream !== undefined),
       ({ stream = '' }) => stream,
     ),

@@ -4,7 +4,6 @@ import { findEffectiveChanges, newestServerDefaults } from '../../config/verdict
 import { BackupError } from '../../errors';
 import type { JsonObject } from '../../model';
 import { isWithin } from '../../storage/address';
-import { groupBy } from '../../util/groupBy';
 import { backupJsonName, isJsonFileName } from '../layout/layout';
 import type { CollectedFiles, ConfigurationProblem, SourceConfiguration } from './configurationSource';
 import { isStandaloneFile } from './deduplicateConfigurations';
@@ -24,7 +23,7 @@ export function preferJsonFiles<Collected extends CollectedFiles & { sets?: stri
   if ([...found, ...problems].every(({ file }) => isJsonFileName(file))) return collected;
   const isUserJson = ({ file }: { file: string }) =>
     isJsonFileName(file) && basename(file) !== backupJsonName && !sets.some((set) => isWithin(file, set));
-  const validJson = groupBy(found.filter(isUserJson), entityKey);
+  const validJson = Map.groupBy(found.filter(isUserJson), entityKey);
   const invalidJson = new Set(problems.filter(isUserJson).flatMap((each) => keyOf(each) ?? []));
   const yields = (file: string, key = '', config: JsonObject | undefined) => {
     if (isJsonFileName(file)) return false;

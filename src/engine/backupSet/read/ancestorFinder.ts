@@ -1,7 +1,6 @@
 import { basename, dirname } from 'node:path';
 import { BackupError } from '../../errors';
 import { joinPath, traitsOf } from '../../storage/address';
-import { groupBy } from '../../util/groupBy';
 import { formatSetFolderName, isPartialFolderName, isSetFolderName, parseSetFolderTime } from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
 import { isLink, realPathOf, toFileProblem } from '../../storage/storedFiles';
@@ -115,7 +114,7 @@ export class AncestorFinder {
     if (!(await this.listCandidates(parent)).some(isUnread)) return;
     // Several jobs can start in the same second.
     const timeOf = (set: string) => parseSetFolderTime(basename(set));
-    const setsByTime = groupBy(await (this.folders ??= this.listSets()), timeOf);
+    const setsByTime = Map.groupBy(await (this.folders ??= this.listSets()), timeOf);
     const times = [...setsByTime.keys()];
     const position = times.indexOf(Math.floor(Date.parse(parent.started) / 1000) * 1000);
     const distance = Math.max(1, times.indexOf(timeOf(link.set)) - position);

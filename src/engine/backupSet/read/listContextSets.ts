@@ -3,7 +3,6 @@ import { BackupError } from '../../errors';
 import { asOfTimeOf, joinPath, parentOf, traitsOf } from '../../storage/address';
 import { assertNotBrokenLink, realPathOf, toFileProblem } from '../../storage/storedFiles';
 import { inParallel } from '../../util/async/inParallel';
-import { groupBy } from '../../util/groupBy';
 import { joinNames } from '../../util/text/format';
 import { isCommandLine } from '../../util/userTerms';
 import { compareNewestFirst, formatSetFolderName, isSetFolderName } from '../layout/layout';
@@ -87,7 +86,7 @@ async function findSetNames(listing: FolderListing): Promise<string[]> {
  */
 export async function findNewestSet(backupFolder: string, context: string): Promise<string> {
   const secondOf = (set: string) => basename(set).replace(/Z-\d+$/, 'Z');
-  for (const folders of groupBy(await listSetFolders(backupFolder, context), secondOf).values()) {
+  for (const folders of Map.groupBy(await listSetFolders(backupFolder, context), secondOf).values()) {
     const newest = await pickNewest(await keepExistingSets(folders));
     if (newest !== undefined) return newest;
   }

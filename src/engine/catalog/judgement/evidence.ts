@@ -1,5 +1,5 @@
+import { addToGroups } from '../../util/addToGroups';
 import { EventLoopYielder } from '../../util/async/eventLoopYielder';
-import { groupBy } from '../../util/groupBy';
 import { isStreamSelected } from '../../util/streamSelection';
 import { isSalvaged, type CatalogSet, type RestorePoint } from '../restorePoint';
 import type { StreamFinding, HistoryLog, ResetAcceptance, StreamObservation } from './records';
@@ -31,7 +31,7 @@ export class Evidence {
       evidence.addSet(set);
     }
     const observations = log.observations.filter(({ time }) => time <= until);
-    groupBy(observations, ({ stream }) => stream, evidence.observations);
+    addToGroups(observations, ({ stream }) => stream, evidence.observations);
     evidence.addRecords({
       findings: log.findings.filter(({ seenAt }) => seenAt <= until),
       acceptances: log.acceptances,
@@ -78,20 +78,20 @@ export class Evidence {
 
   private addSet(set: CatalogSet): void {
     const { points, safety, failures, verdict, started } = set;
-    groupBy(points, ({ stream }) => stream, this.points);
+    addToGroups(points, ({ stream }) => stream, this.points);
     if (safety !== undefined) return;
     this.regularSets.push(set);
     this.since = Math.min(this.since, started, verdict?.since ?? Infinity);
     const saved = new Set(failures.size === 0 ? [] : points.map(({ stream }) => stream));
     for (const [stream, { code }] of failures)
-      if (code !== 'streamNotFound' && !saved.has(stream)) groupBy([set], () => stream, this.failures);
+      if (code !== 'streamNotFound' && !saved.has(stream)) addToGroups([set], () => stream, this.failures);
     if (verdict?.since === undefined) return;
     this.judgedPeriods.set(verdict.since, Math.max(started, this.judgedPeriods.get(verdict.since) ?? 0));
     this.addRecords(verdict);
   }
 
   private addRecords({ findings, acceptances }: Omit<HistoryLog, 'observations'>): void {
-    groupBy(acceptances, ({ stream }) => stream, this.acceptances);
+    addToGroups(acceptances, ({ stream }) => stream, this.acceptances);
     for (const finding of findings) {
       const known = this.findings.get(finding.stream) ?? new Map<string, StreamFinding>();
       this.findings.set(finding.stream, known);

@@ -1,4 +1,3 @@
-import { groupBy } from '../../util/groupBy';
 import { isStreamSelected } from '../../util/streamSelection';
 import { isDataRestorePoint } from '../restorePoint';
 import { existedSideBySide, hasSameCreationTime } from './compareStates';
@@ -27,7 +26,7 @@ export function explainEndings(replays: readonly StreamReplay[], witnesses: read
   const unrecorded = replays.flatMap((replay) =>
     replay.endings.flatMap((ending) => (ending.seenBy === undefined ? [] : { replay, ending, run: ending.seenBy })),
   );
-  for (const [started, group] of groupBy(unrecorded, ({ run }) => run.started)) {
+  for (const [started, group] of Map.groupBy(unrecorded, ({ run }) => run.started)) {
     const isProvablyDeleted = createDeletionTest(witnesses, started);
     const isBack = group[0] !== undefined && isBackOnEarlierServer(witnesses, group[0].run);
     const interruptions = listInterruptions(witnesses, started);

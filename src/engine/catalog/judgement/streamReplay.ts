@@ -1,4 +1,3 @@
-import { groupBy } from '../../util/groupBy';
 import { isDataRestorePoint, selectLatestPoint, type DataRestorePoint, type RestorePoint } from '../restorePoint';
 import { decodeSample, hasLimitsRetention, type StreamSample } from '../streamSample';
 import {
@@ -306,7 +305,7 @@ export class StreamReplay {
     state: TimedState | undefined,
   ): StreamObservation[] {
     if (this.pending.length === 0) return [];
-    const groups = groupBy(this.pending, ({ target }) => target?.serverId);
+    const groups = Map.groupBy(this.pending, ({ target }) => target?.serverId);
     const { sample: { created } = {}, time: seenAt = Infinity } = this.witness ?? {};
     const hasNewCreationTime =
       created === undefined ? Date.parse(sample?.created ?? '') > seenAt : created !== sample?.created;

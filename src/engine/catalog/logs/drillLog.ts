@@ -4,7 +4,6 @@ import type { JsonValue } from '../../model';
 import { listOf, numberOf, objectOf, textOf } from '../../nats/api/replies';
 import type { DrillRecord } from '../../results/drillResults';
 import { storageOf } from '../../storage/storageOf';
-import { groupBy } from '../../util/groupBy';
 import { contextFolderName } from '../../backupSet/layout/names';
 import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
 import type { CatalogSet, RestorePoint } from '../restorePoint';
@@ -61,7 +60,7 @@ export async function readProblemsBySet<T extends SetIdentity>(
   sets: readonly T[],
 ): Promise<Map<T, Map<string, string>>> {
   const problemsBySet = new Map<T, Map<string, string>>();
-  for (const [folder, group] of groupBy(sets, ({ directory }) => dirname(directory))) {
+  for (const [folder, group] of Map.groupBy(sets, ({ directory }) => dirname(directory))) {
     const names = new Set((await listCatalogFolder(folder, failuresFolderName)).files.map(({ name }) => name));
     for (const set of group.filter((each) => names.has(failuresFileNameOf(each))))
       problemsBySet.set(set, await readProblems(set));

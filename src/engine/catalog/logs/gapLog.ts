@@ -3,7 +3,6 @@ import { dirname } from 'node:path';
 import type { PlainError } from '../../errors';
 import { numberOf, textOf } from '../../nats/api/replies';
 import { inParallel } from '../../util/async/inParallel';
-import { groupBy } from '../../util/groupBy';
 import type { CatalogSet } from '../restorePoint';
 import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
 
@@ -67,7 +66,7 @@ export class GapLog {
   async applyTo(sets: readonly CatalogSet[]): Promise<CatalogSet[]> {
     const folders = new Set(sets.map(({ directory }) => dirname(directory)));
     const gaps = (await Promise.all([...folders].map((folder) => this.read(folder)))).flat();
-    const gapsByBackup = groupBy(gaps, keyOf);
+    const gapsByBackup = Map.groupBy(gaps, keyOf);
     return sets.map((set) => withGaps(set, gapsByBackup.get(keyOf(set)) ?? []));
   }
 }

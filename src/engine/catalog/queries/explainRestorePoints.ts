@@ -5,7 +5,6 @@ import { createMissingParentError } from '../../backupSet/read/ancestorFinder';
 import { BackupError } from '../../errors';
 import type { NextStep } from '../../nextStep';
 import type { StreamMismatch, VerifiedBackup } from '../../results/recoveryResults';
-import { groupBy } from '../../util/groupBy';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { countOf, joinFirstNames, joinNames } from '../../util/text/format';
 import type { Catalog } from '../catalog';
@@ -135,7 +134,7 @@ export function explainChoice(choice: Choice, { notes, omissions, alternatives }
     notes.push(`Stream ${stream} is restored from before it lost data: ${ownReset.reason}.`);
 
   const newer = listRegularPoints(history).filter((each) => each.time > time);
-  for (const [reason, group] of groupBy(newer, (each) => explainPassingOver(choice, each, ownReset))) {
+  for (const [reason, group] of Map.groupBy(newer, (each) => explainPassingOver(choice, each, ownReset))) {
     const isOmission = !reason.isIntended && group.some((each) => hasOtherMessages(each, point));
     (isOmission ? omissions : notes).push(
       `Stream ${stream} is restored from an older backup, because ${describeSets(group)} ${group.length === 1 ? reason.one : reason.many}.`,

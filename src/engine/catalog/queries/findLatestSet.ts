@@ -2,7 +2,6 @@ import { basename } from 'node:path';
 import { formatSetFolderName, parseSetFolderTime } from '../../backupSet/layout/layout';
 import { BackupError } from '../../errors';
 import { bucketOf } from '../../util/bucketNames';
-import { groupBy } from '../../util/groupBy';
 import { isStreamSelected } from '../../util/streamSelection';
 import { joinFirstNames } from '../../util/text/format';
 import type { Catalog } from '../catalog';
@@ -58,7 +57,7 @@ export async function findSetsToCopy(
   });
   const newest = await findLatestSet(() => Promise.resolve(backups), undefined, before);
   const { histories, regularSets } = backups.catalog;
-  const bySet = groupBy(listPoints(backups.catalog), ({ set }) => set.directory);
+  const bySet = Map.groupBy(listPoints(backups.catalog), ({ set }) => set.directory);
   const readable = regularSets.flatMap(({ directory, started }) => {
     const streams = bySet.get(directory)?.map(({ stream }) => stream);
     return streams === undefined || directory === newest ? [] : { directory, started, streams };

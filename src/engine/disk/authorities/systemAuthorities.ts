@@ -75,9 +75,9 @@ async function readAuthorities(includesSlowSources: boolean): Promise<SystemAuth
   if (folders) for (const path of folders.split(delimiter)) await add(readFolderCertificates, path, 'SSL_CERT_DIR');
   else if (includesSlowSources && !hasPlatformStore())
     for (const path of defaultFolders) await add(readFolderCertificates, path);
-  // Node 20 drops these certificates from a TLS context as soon as another authority is added to it.
+  // Node.js can drop these certificates from a TLS context as soon as another authority is added to it.
   if (nodeFile) await add(readFileCertificates, nodeFile);
-  if (includesSlowSources) for (const certificate of await readPlatformAuthorities()) certificates.add(certificate);
+  if (includesSlowSources) for (const certificate of readPlatformAuthorities()) certificates.add(certificate);
   // Omit Node's own authorities, because parsing them again would block the thread at every connection.
   for (const certificate of rootCertificates.flatMap(splitCertificates)) certificates.delete(certificate);
   const authorities = { certificates: [...certificates], problems };

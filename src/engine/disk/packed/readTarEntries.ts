@@ -1,8 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { pipeline, type Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { Header, type HeaderData } from 'tar/header';
-import { Pax } from 'tar/pax';
+import { Header, Pax, type HeaderData } from 'tar/core/raw';
 import { BackupError, messageOf } from '../../errors';
 import { throwIfAborted } from '../../util/async/abort';
 import { readCompressionFormat } from '../compressionFormat';

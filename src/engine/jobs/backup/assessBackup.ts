@@ -1,7 +1,6 @@
 import { isCompleteBackup } from '../../backupSet/manifest/manifest';
 import { collectSteps, createRepairStep, stepsFieldOf, type NextStep } from '../../nextStep';
 import type { AccountBackup, BackupResult, DeletedConsumers, StreamBackupResult } from '../../results/runResults';
-import { groupBy } from '../../util/groupBy';
 import { restrictNames, type StreamSelection } from '../../util/streamSelection';
 import { countOf, formatBytes, joinFirstNames, joinNames } from '../../util/text/format';
 import { createConsumerStep, listPartialLossSteps } from '../repairPlan/listRepairSteps';
@@ -98,7 +97,7 @@ function findLosses(account: AccountResult, selection: StreamSelection): Finding
 }
 
 function findShortLeaderWarnings(streams: readonly StreamBackupResult[]): Finding[] {
-  return [...groupBy(streams, ({ context }) => context)].flatMap(([context, own]) =>
+  return [...Map.groupBy(streams, ({ context }) => context)].flatMap(([context, own]) =>
     adviseOnShortLeaders(own).map((advice): Finding => ({
       ...advice,
       severity: 'urgent',
@@ -171,7 +170,7 @@ function combineRepetitions(findings: readonly Finding[], streamCount: number): 
 /** Returns one line for each reason why streams got a full backup instead of an increment. */
 function describeFullBackups(streams: readonly StreamBackupResult[]): string[] {
   const full = streams.filter(({ fullBecause }) => fullBecause !== undefined);
-  return [...groupBy(full, ({ fullBecause }) => fullBecause)].map(([reason, group]) => {
+  return [...Map.groupBy(full, ({ fullBecause }) => fullBecause)].map(([reason, group]) => {
     const names = group.length <= 3 ? joinNames(group.map(({ name }) => name)) : countOf(group.length, 'stream');
     return `Full backup of ${names}: ${reason}`;
   });

@@ -10,7 +10,6 @@ import type {
   StreamChoice,
 } from '../../results/configurationResults';
 import { parentOf } from '../../storage/address';
-import { groupBy } from '../../util/groupBy';
 import { countOf, formatFirstNames, joinNames } from '../../util/text/format';
 import { optionName } from '../../util/userTerms';
 import { createAssessment, toFindings, type Assessment, type Finding, type RunReport } from '../run/assessment';
@@ -60,18 +59,18 @@ function outlineChanges({ items, context, server }: ConfigurationPlan): string[]
       group.map((each) => (each.consumer === undefined ? each.stream : describeName(each))),
       6,
     );
-  const byVerb = [...groupBy(changes, verbOf)];
+  const byVerb = [...Map.groupBy(changes, verbOf)];
   const rows = byVerb.flatMap(([verb, all]) =>
-    [...groupBy(all, (each) => listFields(each).join('; '))].map(
+    [...Map.groupBy(all, (each) => listFields(each).join('; '))].map(
       ([fields, group]) => `  ${verb} ${nameAll(group)}${fields && ` with ${fields}`}`,
     ),
   );
   const groupCautions = (all: readonly PlannedChange[], list: typeof listCautions) => {
     const notes = all.flatMap((change) => list(change).map((text) => ({ ...change, text })));
-    return [...groupBy(notes, ({ text }) => text)].map(([text, group]) => `${nameAll(group)}: ${text}`);
+    return [...Map.groupBy(notes, ({ text }) => text)].map(([text, group]) => `${nameAll(group)}: ${text}`);
   };
   const stepped = changes.filter(({ procedure }) => procedure);
-  for (const group of groupBy(stepped, (change) => numberSteps(change).join()).values())
+  for (const group of Map.groupBy(stepped, (change) => numberSteps(change).join()).values())
     rows.push(`  Steps for ${nameAll(group)}:`, ...numberSteps(group[0]!).map((text) => `    ${text}`));
   const lines = [...rows, ...groupCautions(changes, listCautions)];
   if (lines.reduce((sum, { length }) => sum + Math.ceil(length / 80), 0) <= maxOutlineRows) return lines;

@@ -2,7 +2,6 @@ import type { StreamConfig } from '../../model';
 import { createSafetyMergeStep, stepsFieldOf, type NextStep } from '../../nextStep';
 import type { AppliedChange, RecreatedStream, RestoreConfigurationResult } from '../../results/configurationResults';
 import { bucketOf } from '../../util/bucketNames';
-import { groupBy } from '../../util/groupBy';
 import { countOf, joinNames } from '../../util/text/format';
 import { findMergeObstacle } from '../repairPlan/findMergeObstacle';
 import { toFindings, type Finding } from '../run/assessment';
@@ -14,7 +13,7 @@ export function describeUndo(result: RestoreConfigurationResult): Finding[] {
   const { applied, failed, saved, recreated = [] } = result;
   if (saved === undefined) return [];
   const losing = applied.filter(({ deleted }) => deleted);
-  const losses = [...groupBy(losing, ({ stream }) => stream)].map(([stream, items]) =>
+  const losses = [...Map.groupBy(losing, ({ stream }) => stream)].map(([stream, items]) =>
     describeLoss(stream, items, (recreated.find((each) => each.stream === stream) ?? items[0])?.savedIn),
   );
   const permanent = applied.flatMap(({ stream, irreversible }) =>
@@ -58,7 +57,7 @@ function describeLoss(stream: string, items: readonly AppliedChange[], savedIn: 
 /** Warns that the undo of an apply does not return the messages that the apply has deleted, with the steps that do. */
 export function describeUnreturnedMessages({ applied }: RestoreConfigurationResult): Finding[] {
   const losing = applied.filter(({ deleted }) => deleted);
-  return [...groupBy(losing, ({ stream }) => stream)].map(([stream, items]) => {
+  return [...Map.groupBy(losing, ({ stream }) => stream)].map(([stream, items]) => {
     const count = `${items.every(({ deleted }) => deleted?.exact) ? '' : 'up to '}${formatDeletedCount(items)}`;
     const remedy = items.some(({ steps }) => steps)
       ? 'After the undo, restore the deleted messages from the safety backup.'

@@ -8,7 +8,6 @@ import { readDefaultRestorePoints, type ReadBackups } from '../../catalog/querie
 import { hasNoSoundSet, readLocation } from '../../catalog/readLocation';
 import { BackupError, toPlainError } from '../../errors';
 import type { StreamDrillResult } from '../../results/drillResults';
-import { groupBy } from '../../util/groupBy';
 import { describeUnmatchedPatterns, isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import type { OperationContext } from '../run/operationContext';
 import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
@@ -79,7 +78,7 @@ async function selectLatest(
   if (advice !== '') found.notes.push(advice);
   const backups: SelectedBackup[] = [];
   const unavailable = [...found.unavailable].map(([name, error]) => createUnavailableResult(name, error));
-  for (const [directory, points] of groupBy([...found.points], ([, point]) => point.directory)) {
+  for (const [directory, points] of Map.groupBy([...found.points], ([, point]) => point.directory)) {
     const streams = points.map(([name]) => name);
     const part = await selectFromSource(openBackup(directory, reader.manifests), { streams }, signal, streams);
     backups.push(...part.backups);

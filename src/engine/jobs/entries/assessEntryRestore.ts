@@ -1,7 +1,6 @@
 import type { Bucket } from '../../model';
 import type { BucketEntry, EntryRestoreResult, PlannedEntry, RestoredEntry } from '../../results/bucketResults';
 import { entryNounOf, streamNameOf } from '../../util/bucketNames';
-import { groupBy } from '../../util/groupBy';
 import { filterLazily, type LazyList } from '../../util/lazyList';
 import { countOf, formatBytes, groupDigits, joinFirstNames } from '../../util/text/format';
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
@@ -77,7 +76,7 @@ function describeFailures(
   opening: string,
 ): string[] {
   const failures = entries.filter((entry) => entry.outcome === outcome);
-  return [...groupBy(failures, ({ error }) => error?.message ?? '')].map(
+  return [...Map.groupBy(failures, ({ error }) => error?.message ?? '')].map(
     ([reason, group]) =>
       `${opening} ${joinFirstNames(
         group.map(({ name }) => JSON.stringify(name)),

@@ -16,7 +16,6 @@ import type { StreamRepair } from '../../results/recoveryResults';
 import type { Absence } from '../../results/repairResults';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import { inParallel } from '../../util/async/inParallel';
-import { groupBy } from '../../util/groupBy';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { countOf, joinFirstNames } from '../../util/text/format';
 import { isMqttStream } from '../repairPlan/decideMqttRepair';
@@ -134,7 +133,7 @@ export async function listLostSettings(
     return point === undefined || expectsResets(name, history) ? [] : point;
   });
   const absences: Absence[] = [];
-  for (const [source, group] of groupBy(points.flat(), ({ set }) => set.directory)) {
+  for (const [source, group] of Map.groupBy(points.flat(), ({ set }) => set.directory)) {
     const names = new Set(group.map(({ stream }) => stream));
     const saved = await openBackup(source)
       .inspect([...names], signal)

@@ -3,7 +3,6 @@ import { collectSteps, createRepairStep, type NextStep } from '../../nextStep';
 import type { StreamRepair } from '../../results/recoveryResults';
 import type { RepairResult } from '../../results/repairResults';
 import type { MergeReport, StreamRestoreResult } from '../../results/runResults';
-import { groupBy } from '../../util/groupBy';
 import type { StreamSelection } from '../../util/streamSelection';
 import { countOf, joinFirstNames } from '../../util/text/format';
 import {
@@ -143,7 +142,7 @@ export function describeLeftOut(repairs: readonly StreamRepair[]): string[] {
   // The result has the advice for followers.
   const explain = ({ usedFollower, why }: StreamRepair) =>
     usedFollower ? 'It copies another stream, and is in use again.' : why;
-  return [...groupBy(repairs, explain)].map(([why, group]) => {
+  return [...Map.groupBy(repairs, explain)].map(([why, group]) => {
     const names = group.map(({ name }) => name);
     return `${names.length === 1 ? '' : 'Each of '}${joinFirstNames(names, maxListedStreams)} is left out. ${why}`;
   });
@@ -246,7 +245,7 @@ function joinRepeatedRepairs(findings: readonly Finding[], failed: ReadonlySet<s
     .flatMap(({ stream = '', steps = [] }) => (failed.has(stream) ? steps : []))
     .flatMap((step) => (step.kind === 'repair' && step.goal === undefined ? step : []));
   const joined = new Map<NextStep, NextStep[]>();
-  for (const group of groupBy(repetitions, ({ existing }) => existing).values()) {
+  for (const group of Map.groupBy(repetitions, ({ existing }) => existing).values()) {
     const streams = group.flatMap((step) => step.streams ?? []);
     // A copy for each of thousands of streams would need quadratic memory.
     for (const step of group) joined.set(step, step === group[0] ? [{ ...step, streams }] : []);

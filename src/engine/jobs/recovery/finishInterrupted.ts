@@ -1,6 +1,5 @@
 import { isCancelled, messageOf } from '../../errors';
 import { withWorkers } from '../../transfer/threads/workerPool';
-import { groupBy } from '../../util/groupBy';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { findOperations, type UnfinishedOperation } from '../journal/findOperations';
 import { isFinishedByRepair } from '../journal/resolutionsOf';
@@ -62,7 +61,7 @@ export async function finishInterrupted(
       each.context === request.settings.context && isStreamSelected(each.stream, request) && isFinishedByRepair(each),
   );
   const finishAll = async (ctx: OperationContext) => {
-    for (const wave of groupBy(operations, waveKeyOf).values()) {
+    for (const wave of Map.groupBy(operations, waveKeyOf).values()) {
       const approved: ResolutionPlan[] = [];
       for (const operation of wave.filter(({ stream }) => !work.obstacles.has(stream))) {
         try {

@@ -4,7 +4,6 @@ import { ignoreUnreadable } from '../../catalog/logs/catalogFolder';
 import { originStreamNamesOf } from '../../config/names/origins';
 import type { StreamMismatch } from '../../results/recoveryResults';
 import { neverAborted } from '../../util/async/abort';
-import { groupBy } from '../../util/groupBy';
 
 /**
  * Returns the lost followers of the streams that are other streams, each with the mismatch of its origin. If such a
@@ -18,14 +17,14 @@ export async function findHeldFollowers(
   if (held.size === 0) return held;
   const lost = [...histories.values()].flatMap(({ resets }) => resets.at(-1)?.before ?? []);
   const links: { follower: string; origin: string }[] = [];
-  for (const [directory, points] of groupBy(lost, ({ set }) => set.directory)) {
+  for (const [directory, points] of Map.groupBy(lost, ({ set }) => set.directory)) {
     const names = new Set(points.map(({ stream }) => stream));
     const source = await inspectSource(directory, neverAborted).catch(ignoreUnreadable);
     for (const { name: follower, config } of source?.streams ?? [])
       if (config && names.has(follower))
         links.push(...originStreamNamesOf(config).map((origin) => ({ follower, origin })));
   }
-  const linksByOrigin = groupBy(links, ({ origin }) => origin);
+  const linksByOrigin = Map.groupBy(links, ({ origin }) => origin);
   // The iteration also visits the added entries, and so the followers of followers.
   for (const [origin, mismatch] of held)
     for (const { follower } of linksByOrigin.get(origin) ?? []) held.set(follower, mismatch);

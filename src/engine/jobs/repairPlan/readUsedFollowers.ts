@@ -5,7 +5,6 @@ import { originStreamNamesOf, sortOriginsFirst } from '../../config/names/origin
 import type { StreamConfig } from '../../model';
 import type { FollowerRepair } from '../../results/recoveryResults';
 import { throwIfAborted } from '../../util/async/abort';
-import { groupBy } from '../../util/groupBy';
 import { openBackup } from '../source/openBackup';
 import { hasStartedEmpty } from './findFreshStart';
 import { planRepair } from './planRepair';
@@ -24,7 +23,7 @@ export async function readUsedFollowers(
 ): Promise<FollowerRepair[]> {
   const points = lost.flatMap((name) => findFreshPoint(catalog.histories.get(name)) ?? []);
   const configs: StreamConfig[] = [];
-  for (const [directory, group] of groupBy(points, ({ set }) => set.directory)) {
+  for (const [directory, group] of Map.groupBy(points, ({ set }) => set.directory)) {
     const names = new Set(group.map(({ stream }) => stream));
     const saved = await openBackup(directory)
       .inspect([...names], signal)

@@ -8,14 +8,13 @@ import type { JsonObject, StreamConfig, StreamInfo, StreamState } from '../../mo
 import { listOf, objectOf } from '../../nats/api/replies';
 import type { RepairMirror } from '../../results/recoveryResults';
 import { bucketOf } from '../../util/bucketNames';
-import { groupBy } from '../../util/groupBy';
 import { maxBigint } from '../../util/bigintBounds';
 import { findMergeObstacle } from './findMergeObstacle';
 
 /** Returns the mirrors that have messages, by the name of their origin in the same account and domain. */
 export function indexMirrors({ streams }: LiveAccount): Map<string | undefined, StreamInfo[]> {
   const mirrors = [...streams.values()].flatMap((each) => (each?.config.mirror && each.state.messages > 0 ? each : []));
-  return groupBy(mirrors, ({ config }) => originStreamNamesOf(config)[0]);
+  return Map.groupBy(mirrors, ({ config }) => originStreamNamesOf(config)[0]);
 }
 
 /**

@@ -1,7 +1,6 @@
 import { dirname } from 'node:path';
 import { stepsFieldOf } from '../../nextStep';
 import type { ReplacedStream, StreamRestoreResult } from '../../results/runResults';
-import { groupBy } from '../../util/groupBy';
 import { joinFirstNames } from '../../util/text/format';
 import { toFindings, type Finding } from '../run/assessment';
 import { isOutage } from '../server/outages';
@@ -42,7 +41,9 @@ function listGroups(
   streams: readonly StreamRestoreResult[],
   keyOf: (stream: StreamRestoreResult) => string | undefined,
 ): StreamRestoreResult[][] {
-  return [...groupBy(streams, keyOf)].flatMap(([key, group]) => (key !== undefined && group.length > 1 ? [group] : []));
+  return [...Map.groupBy(streams, keyOf)].flatMap(([key, group]) =>
+    key !== undefined && group.length > 1 ? [group] : [],
+  );
 }
 
 /** Unrelated faults end in a timeout, so two of them are the same cause only if their messages differ in nothing but the stream. */

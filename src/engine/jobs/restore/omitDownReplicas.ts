@@ -4,7 +4,6 @@ import type { ReplicaInfo, StreamConfig } from '../../model';
 import { assertMayDelete } from '../../nats/api/dryRun';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { Emit } from '../../progress';
-import { groupBy } from '../../util/groupBy';
 import type { OperationContext } from '../run/operationContext';
 import { withApi } from '../server/withApi';
 import { describeDownServers, findDownReplicas } from './checks/downServers';
@@ -26,7 +25,7 @@ export async function omitDownReplicas(
   if (exposed.length === 0 || settings.readOnly === true) return plan;
   const downServers = new Map<string, string[]>();
   await withApi({ settings, server: plan.server }, signal, async (api) => {
-    for (const [key, [config]] of groupBy(exposed, probeKeyOf))
+    for (const [key, [config]] of Map.groupBy(exposed, probeKeyOf))
       downServers.set(key, await findOmittableServers(api, config!, emit));
   }).catch(() => undefined);
   const streams = plan.streams.map((planned) => {

@@ -1,4 +1,3 @@
-import { groupBy } from '../../util/groupBy';
 import { joinFirstNames } from '../../util/text/format';
 import {
   hasNote,
@@ -56,7 +55,7 @@ export function outlinePlan({ streams }: Pick<RestorePlan, 'streams'>): PlanOutl
     rows: changed.map(outlineStream),
     notes: [
       ...(refusal ? [{ kind: 'other' as const, streams: [], text: refusal.text }] : []),
-      ...[...groupBy(others, ({ text }) => text)].map(([text, group]): GroupedNote => ({
+      ...[...Map.groupBy(others, ({ text }) => text)].map(([text, group]): GroupedNote => ({
         kind: 'other',
         streams: group.map(({ name }) => name),
         text,

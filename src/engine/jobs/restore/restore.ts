@@ -3,7 +3,6 @@ import { assertWritable } from '../../nats/connection/readOnly';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { pathExists } from '../../storage/storedFiles';
 import { withWorkers } from '../../transfer/threads/workerPool';
-import { groupBy } from '../../util/groupBy';
 import { assertCanBackUpFirst } from '../configuration/backUpLosingStreams';
 import type { OperationContext } from '../run/operationContext';
 import { recordStreamChanges } from '../safety/createSafetyBackup';
@@ -112,7 +111,7 @@ async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: Oper
       postpone = await findQueueObstacle({ ...request, server: run.server }, plan.streams, run.results, ctx.signal);
     // Only the stages of a repair may run in any order.
     const streams = plan.isRepair
-      ? [...groupBy(run.postponeFollowers(stage.streams), needsOwnOperation).values()].flat()
+      ? [...Map.groupBy(run.postponeFollowers(stage.streams), needsOwnOperation).values()].flat()
       : stage.streams;
     if (postpone === undefined) await run.runStage(request, streams, ctx);
     else run.fail(streams, postpone);

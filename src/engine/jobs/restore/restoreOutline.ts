@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto';
 import { formatConfiguration } from '../../config/text/canonicalJson';
 import type { StreamInfo, StreamListing } from '../../model';
 import { mapYielding } from '../../util/async/eventLoopYielder';
-import { groupBy } from '../../util/groupBy';
 import { listClosedStreams } from '../journal/closedStreams';
 import { restoredNamesOf, withoutStreams, type RunStep } from '../journal/runSteps';
 import { listRunSteps } from './plan/listRunSteps';
@@ -85,7 +84,7 @@ export function listRemainingSteps(
   // The action of a renamed stream would apply to another stream than the one that has its name in the backup.
   const steps = [...withheld, ...existingSteps].flatMap((step) =>
     step.kind === 'restore' && step.renameTo === undefined
-      ? [...groupBy(step.streams, findAction)].map(([existing, streams]) => ({ ...step, existing, streams }))
+      ? [...Map.groupBy(step.streams, findAction)].map(([existing, streams]) => ({ ...step, existing, streams }))
       : step,
   );
   const unverified = steps.flatMap((step) => (step.existing === 'fail' && !('renameTo' in step) ? step.streams : []));

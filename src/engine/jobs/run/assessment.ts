@@ -1,7 +1,6 @@
 import { isDamageCode, toPlainError, type PlainError } from '../../errors';
 import { stepsFieldOf, type NextStep } from '../../nextStep';
 import { redact } from '../../redact';
-import { groupBy } from '../../util/groupBy';
 import { joinFirstNames } from '../../util/text/format';
 import type { RunStatus } from './exitCodes';
 
@@ -62,7 +61,7 @@ export function createAssessment(status: RunStatus, summary: string, findings: F
 
 /** Combines the cancellations that differ only in their stream, because a large account would get hundreds of lines. */
 function combineCancellations(findings: readonly Finding[]): Finding[] {
-  const groups = groupBy(findings, (each) =>
+  const groups = Map.groupBy(findings, (each) =>
     each.kind === 'canceled' ? each.text.replace(`stream ${each.stream} `, '') : Symbol(),
   );
   return [...groups.values()].flatMap(([first, ...others]) => {

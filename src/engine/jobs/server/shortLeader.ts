@@ -9,7 +9,6 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { numberOf } from '../../nats/api/replies';
 import type { Advice, NextStep } from '../../nextStep';
 import type { ShortLeader, StreamBackupResult } from '../../results/runResults';
-import { groupBy } from '../../util/groupBy';
 import { clockSkewMs } from '../../util/serverTime';
 import { countOf, groupDigits, joinFirstNames } from '../../util/text/format';
 
@@ -110,7 +109,7 @@ export function shortLeaderError(stream: string, sign: ShortLeader): BackupError
 /** Returns one warning for the backed-up streams whose leaders should make the same move. */
 export function adviseOnShortLeaders(streams: readonly StreamBackupResult[]): Advice[] {
   const found = streams.flatMap(({ name, shortLeader }) => (shortLeader ? { ...shortLeader, name } : []));
-  const groups = groupBy(found, (each) =>
+  const groups = Map.groupBy(found, (each) =>
     each.unmovableConsumers ? each.name : `${each.leader} ${each.consumerLeader}`,
   );
   return [...groups.values()].map((group) => {

@@ -51,7 +51,8 @@ export class ProxyTransport {
     periodMs: number,
   ) {
     const url = parseProxyUrl(setting.url);
-    const agents = url && { httpAgent: new HttpAgent(), httpsAgent: new TunnelAgent(url, agentOptions) };
+    // The library's `getName` is typed with options that only it passes.
+    const agents = url && { httpAgent: new HttpAgent(), httpsAgent: new TunnelAgent(url, agentOptions) as HttpAgent };
     this.proxy = agents && { url, transport: new HttpTransport(agents, periodMs, tunnelPeriods) };
   }
 

@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import { groupBy } from '../groupBy';
+import { addToGroups } from '../addToGroups';
 
 /** Time in milliseconds that work may run before it yields to the event loop. */
 const timeSliceMs = 8;
@@ -36,9 +36,9 @@ export async function mapYielding<T, R>(items: Iterable<T>, body: (item: T) => R
   return results;
 }
 
-/** Groups a potentially large number of items like `groupBy`, and yields to the event loop periodically. */
+/** Groups a potentially large number of items like `Map.groupBy`, and yields to the event loop periodically. */
 export async function groupYielding<T, K>(items: Iterable<T>, keyOf: (item: T) => K): Promise<Map<K, T[]>> {
   const groups = new Map<K, T[]>();
-  await mapYielding(items, (item) => groupBy([item], keyOf, groups));
+  await mapYielding(items, (item) => addToGroups([item], keyOf, groups));
   return groups;
 }

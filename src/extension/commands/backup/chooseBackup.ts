@@ -12,7 +12,7 @@ import {
   type StreamMismatch,
   type VerifiedBackup,
 } from '../../../engine';
-import { formatBytes, groupBy, isWithin } from '../../../engine/helpers';
+import { formatBytes, isWithin } from '../../../engine/helpers';
 import { commandId } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import {
@@ -230,7 +230,7 @@ export async function recommendSets(
     const selected = entries.flatMap(([name, backup]) =>
       [select(backup) ?? []].flat().map(({ directory }) => ({ name, directory })),
     );
-    for (const [directory, group] of groupBy(selected, (each) => each.directory))
+    for (const [directory, group] of Map.groupBy(selected, (each) => each.directory))
       notes.set(directory, text(formatStreamNameOrCount(group.map(({ name }) => name))));
   };
   addNotes(

@@ -8,7 +8,7 @@ import {
   type EntryRestoreResult,
   type EntryToRestore,
 } from '../../../engine';
-import { groupBy, streamNameOf } from '../../../engine/helpers';
+import { streamNameOf } from '../../../engine/helpers';
 import type { EntryTarget } from '../../ids';
 import type { Buckets } from '../../services/buckets/buckets';
 import type { WritePermit } from '../../services/contexts/contextGuard';
@@ -57,7 +57,7 @@ export class EntryRestorePrompts {
 
   private async plan(context: string, entries: readonly EntryTarget[]): Promise<EntryRestorePlan[] | undefined> {
     const plans: EntryRestorePlan[] = [];
-    for (const group of groupBy(entries, ({ source, bucket }) => `${source}\0${streamNameOf(bucket)}`).values()) {
+    for (const group of Map.groupBy(entries, ({ source, bucket }) => `${source}\0${streamNameOf(bucket)}`).values()) {
       const [first] = group as [EntryTarget];
       const selectors = group.map(toEntryToRestore);
       const plan = await withLeafNodeConsent({ ...first, context }, (pair) =>

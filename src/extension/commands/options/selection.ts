@@ -1,5 +1,4 @@
 import { BackupError } from '../../../engine';
-import { groupBy } from '../../../engine/helpers';
 import { uriSchemes, type CommandTarget, type EntryTarget } from '../../ids';
 import { t } from '../../ui/l10n';
 
@@ -141,7 +140,7 @@ function groupKindOf({ isGroup, context }: CommandTarget): 'context' | 'safetyBa
 
 /** Groups the targets by backup. Selecting a backup's own item selects all of its streams. */
 function groupTargetsBySource(targets: readonly CommandTarget[]): SelectedSource[] {
-  const groups = groupBy(targets, ({ source }) => source);
+  const groups = Map.groupBy(targets, ({ source }) => source);
   return [...groups].flatMap(([source, rows]) => {
     if (source === undefined) return [];
     if (rows.some(({ stream }) => stream === undefined)) return { source };
@@ -154,7 +153,7 @@ function groupTargetsBySource(targets: readonly CommandTarget[]): SelectedSource
 }
 
 function groupTargetsByContext(targets: readonly CommandTarget[]): SelectedContext[] {
-  const groups = groupBy(targets, ({ context }) => context);
+  const groups = Map.groupBy(targets, ({ context }) => context);
   return [...groups].flatMap(([context, rows]) => {
     if (context === undefined) return [];
     const streams = rows.flatMap(({ stream }) => stream ?? []);

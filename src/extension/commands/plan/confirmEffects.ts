@@ -8,7 +8,7 @@ import {
   type Confirmation,
   type StreamLoss,
 } from '../../../engine';
-import { escapeInvisible, groupBy } from '../../../engine/helpers';
+import { escapeInvisible } from '../../../engine/helpers';
 import type { EncryptionKeys } from '../../services/storage/encryptionKeys';
 import { countOf, formatFirstNames, formatItemName } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -93,7 +93,7 @@ async function showEffects(
 
 /** Returns one sentence for each kind of effect. */
 function describeEffects(effects: readonly Confirmation[]): string[] {
-  return [...groupBy(effects, ({ kind }) => kind)].map(([kind, all]) => {
+  return [...Map.groupBy(effects, ({ kind }) => kind)].map(([kind, all]) => {
     // Messages belong to the stream, even if the change of a consumer deletes them.
     const names = [...new Set(all.map((each) => (kind === 'deletesMessages' ? each.stream : formatItemName(each))))];
     const losses = sumLossesByStream(all);

@@ -10,7 +10,7 @@ import {
   type RunStep,
   type SourceStream,
 } from '../../../engine';
-import { formatBytes, groupBy, isStreamSelected } from '../../../engine/helpers';
+import { formatBytes, isStreamSelected } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { countOf, joinNames, joinWithAnd, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -99,7 +99,7 @@ export function listGaps(sources: readonly RestoreSource[]): string[] {
 
 /** Returns the backups and streams of the steps that continue an interrupted restore. */
 export async function readStepSources(steps: readonly RunStep[]): Promise<RestoreSource[]> {
-  const groups = groupBy(steps, (step) => (step.kind === 'restore' && step.source) || '');
+  const groups = Map.groupBy(steps, (step) => (step.kind === 'restore' && step.source) || '');
   return await Promise.all(
     [...groups].map(([source, group]) =>
       readSelectedSource({ source, streams: group.flatMap(({ streams }) => streams).map((name) => ({ name })) }),
@@ -126,7 +126,7 @@ async function findAdvisedSources(
   const [error] = unavailable.values();
   if (error !== undefined || points.size === 0)
     throw error ?? new BackupError('notABackup', t('No backup of {0} has the selected streams.', context));
-  const groups = [...groupBy(points, ([, { directory }]) => directory)];
+  const groups = [...Map.groupBy(points, ([, { directory }]) => directory)];
   const sources = await Promise.all(
     groups.map(([source, group]) => readSelectedSource({ source, streams: group.map(([name]) => ({ name })) })),
   );

@@ -20,7 +20,7 @@ import {
   type RunStep,
   type ServerComparison,
 } from '../../../engine';
-import { escapeInvisible, groupBy } from '../../../engine/helpers';
+import { escapeInvisible } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import { isDisposableContext } from '../../services/disposableContexts';
@@ -141,7 +141,7 @@ export class RestorePrompts {
         if (options.steps !== undefined) await this.forgetSkipped(context, options.steps, plan);
         const result = plan && permit ? await this.run(permit, plan, sourceNames, options) : undefined;
         if (result !== undefined && assessRestore(context, result).status === 'cancelled') return result;
-        for (const [source, rows] of groupBy(updates, ({ from }) => from.source)) {
+        for (const [source, rows] of Map.groupBy(updates, ({ from }) => from.source)) {
           const streams = rows.map(({ stream }) => stream);
           await this.configurations.review({ context, source, streams });
         }

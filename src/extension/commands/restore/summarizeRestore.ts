@@ -8,7 +8,6 @@ import {
   type Finding,
   type RestoreResult,
 } from '../../../engine';
-import { groupBy } from '../../../engine/helpers';
 import { buildHeadline, countProblems, describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
 import { countMerged, countOf, formatStreamCount, formatStreamNameOrCount, joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -151,7 +150,7 @@ function describeRestoreOutcome(context: string, { streams, seconds }: RestoreRe
 
 /** Counts what merges brought back, such as `200 messages and 3 keys`. */
 function countReturned(streams: RestoreResult['streams']): string {
-  const byUnit = groupBy(
+  const byUnit = Map.groupBy(
     streams.flatMap(({ merged }) => merged ?? []),
     ({ unit }) => unit,
   );

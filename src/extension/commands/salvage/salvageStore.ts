@@ -8,14 +8,7 @@ import {
   type SalvagedStream,
   type SalvageResult,
 } from '../../../engine';
-import {
-  areStreamPatterns,
-  escapeMarkdown,
-  groupBy,
-  groupDigits,
-  traitsOf,
-  withFinalPeriod,
-} from '../../../engine/helpers';
+import { areStreamPatterns, escapeMarkdown, groupDigits, traitsOf, withFinalPeriod } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import { commandId } from '../../ids';
 import type { SalvageOptions } from '../../services/runs/transfers';
@@ -149,7 +142,7 @@ class SalvagePrompts {
 
   private async chooseAccount(options: SalvageOptions): Promise<string | undefined> {
     const { streams } = await this.services.transfers.salvage({ ...options, dryRun: true });
-    const choices = [...groupBy(streams, ({ account = '' }) => account)].flatMap(([account, group]) => {
+    const choices = [...Map.groupBy(streams, ({ account = '' }) => account)].flatMap(([account, group]) => {
       const names = group.map(({ name }) => name);
       return account === '' ? [] : { label: account, description: formatFirstNames(names, 5), value: account };
     });

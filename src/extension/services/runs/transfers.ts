@@ -22,7 +22,7 @@ import {
   type SalvageRequest,
   type SalvageResult,
 } from '../../../engine';
-import { asOfTimeOf, groupBy, isWithin, resolveUserPath, traitsOf, withAsOf } from '../../../engine/helpers';
+import { asOfTimeOf, isWithin, resolveUserPath, traitsOf, withAsOf } from '../../../engine/helpers';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
 import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
@@ -142,7 +142,7 @@ export class Transfers {
   /** Describes the unfinished replaces and deletes in a context, by stream name. */
   async describeUnfinishedOperations(context: string): Promise<Map<string, string[]>> {
     const { operations } = await this.undoFolders.findOperations();
-    const byStream = groupBy(
+    const byStream = Map.groupBy(
       operations.filter((operation) => operation.context === context),
       ({ stream }) => stream,
     );

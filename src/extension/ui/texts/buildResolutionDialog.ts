@@ -9,7 +9,7 @@ import {
   type ResolutionPlan,
   type ResolutionPlans,
 } from '../../../engine';
-import { escapeInvisible, escapeMarkdown, groupBy } from '../../../engine/helpers';
+import { escapeInvisible, escapeMarkdown } from '../../../engine/helpers';
 import { countOf, formatFirstNames, joinNames } from '../format';
 import { t } from '../l10n';
 
@@ -53,7 +53,7 @@ export function buildResolutionDialog(
     ? t('Roll back {0} in {1}?', subject, context)
     : t('Finish {0} in {1}?', subject, context);
   const describeGroup = (group: readonly ResolutionPlan[]) => describeStep(group, resolution, formatPath);
-  const steps = [...groupBy(plans, stepKindOf).values()].map(describeGroup);
+  const steps = [...Map.groupBy(plans, stepKindOf).values()].map(describeGroup);
   const leftOut =
     problems.length > 1 ? [t('This leaves out {0}.', countOf(problems.length, 'other operation'))] : problems;
   const detail = fitParagraphs(
@@ -227,7 +227,7 @@ function summarizeWarnings(plans: readonly ResolutionPlan[]): SharedWarning[] {
     // The summaries are worded for a restore.
     warnings.map((warning) => ({ warning: kind === 'delete' ? textOfWarning(warning) : warning, stream })),
   );
-  const summaries = [...groupBy(uses, ({ warning }) => summaryOf(warning))].flatMap(([summary, group]) => {
+  const summaries = [...Map.groupBy(uses, ({ warning }) => summaryOf(warning))].flatMap(([summary, group]) => {
     if (summary === undefined) return [];
     const { warning } = group[0]!;
     const isOwn = group.length === 1 && typeof warning !== 'string' && isShownInFull(warning.kind);
@@ -256,7 +256,7 @@ function summaryOf(warning: PlanWarning): string | undefined {
 function fitParagraphs(required: readonly string[], warnings: readonly SharedWarning[]): string {
   const arrange = (count: number) => [
     ...required,
-    ...[...groupBy(warnings.slice(0, count), ({ streams }) => streams ?? '')].flatMap(([streams, group]) => {
+    ...[...Map.groupBy(warnings.slice(0, count), ({ streams }) => streams ?? '')].flatMap(([streams, group]) => {
       const texts = group.map(({ text }) => text);
       return streams === '' ? texts : `${streams}: ${texts.join(' ')}`;
     }),

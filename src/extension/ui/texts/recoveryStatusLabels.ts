@@ -1,5 +1,4 @@
 import { lossStatusOf, riskOf, statusOf, type StreamRecovery, type StreamStatus } from '../../../engine';
-import { groupBy } from '../../../engine/helpers';
 import { t } from '../l10n';
 import { newestBackupOf } from './recoveryTexts';
 
@@ -39,7 +38,7 @@ export function formatLossStatus(repair: StreamRecovery['repair']): string {
 
 /** Groups streams by the display text of their status, most severe first. */
 export function groupByRecoveryStatus(streams: readonly StreamRecovery[]): Map<string, StreamRecovery[]> {
-  const groups = groupBy(streams, formatRecoveryStatus);
+  const groups = Map.groupBy(streams, formatRecoveryStatus);
   return new Map([...groups].sort(([, [a]], [, [b]]) => (a && b ? compareBySeverity(a, b) : 0)));
 }
 

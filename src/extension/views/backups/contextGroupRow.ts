@@ -1,6 +1,6 @@
 import { basename, dirname } from 'node:path';
 import type { MarkdownString, TreeItem } from 'vscode';
-import { groupBy, groupDigits } from '../../../engine/helpers';
+import { groupDigits } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { isSafetyBackup, type ListedBackup } from '../../services/backups/listedBackup';
 import { countOf, describeAge, describeTime } from '../../ui/format';
@@ -178,7 +178,7 @@ export class RepairBackupsRow extends Row {
 function groupByRepair(backups: readonly ListedBackup[]): ListedBackup[][] {
   const keyOf = (backup: ListedBackup) =>
     (backup.kind === 'set' && backup.condition.state !== 'damaged' && backup.summary.repairStarted) || backup.path;
-  return [...groupBy(backups, keyOf).values()];
+  return [...Map.groupBy(backups, keyOf).values()];
 }
 
 /** The entries of one location that belong to one context. */

@@ -1,5 +1,5 @@
 import { contextFolderName, listSubfolders, type SetSummary, type SourceStream } from '../../../engine';
-import { formatBytes, groupBy, groupDigits, mapYielding } from '../../../engine/helpers';
+import { formatBytes, groupDigits, mapYielding } from '../../../engine/helpers';
 import type { ListedBackup } from '../../services/backups/listedBackup';
 import { countOf, describeTime, joinWithDots, formatStreamCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -38,7 +38,7 @@ export async function formatBackupTimes(
     listed.filter(({ kind, time, isOverwrittenValues }) => time > 0 && (kind === 'set' || isOverwrittenValues)),
     (backup) => ({ backup, minute: formatRowTime(backup.time, now) }),
   );
-  const byMinute = groupBy(times, ({ minute }) => minute);
+  const byMinute = Map.groupBy(times, ({ minute }) => minute);
   return new Map(
     [...byMinute].flatMap(([minute, group]) =>
       group.map(
@@ -52,7 +52,7 @@ export async function formatBackupTimes(
 /** Returns the folders that distinguish the copies of a set. A set without a copy, or in its context's folder, has none. */
 export function describeCopyFolders(listed: readonly ListedBackup[]): ReadonlyMap<ListedBackup, string> {
   const sets = listed.filter((backup) => backup.kind === 'set');
-  const groups = [...groupBy(sets, ({ time, summary }) => `${time} ${summary.context}`).values()];
+  const groups = [...Map.groupBy(sets, ({ time, summary }) => `${time} ${summary.context}`).values()];
   const folders = new Map<ListedBackup, string>();
   for (const copies of groups.filter(({ length }) => length > 1)) {
     const subfolders = listSubfolders(copies.map(({ path }) => ({ directory: path })));

@@ -17,7 +17,7 @@ import {
   type StreamRepair,
   type SourceConfiguration,
 } from '../../../engine';
-import { groupBy, groupDigits, isWithin } from '../../../engine/helpers';
+import { groupDigits, isWithin } from '../../../engine/helpers';
 import { commandId } from '../../ids';
 import type { DriftReport, DriftState } from '../../services/configuration/contextDrift';
 import { countOf, formatFirstNames, joinWithDots } from '../../ui/format';
@@ -396,7 +396,7 @@ function listOtherFiles({ states, onlyInFiles, uncompared, problems }: DriftRepo
   const others = [...filesOf('same'), ...[...uncompared].map(([key, file]) => ({ key, file }))]
     .filter(({ file }) => !listed.has(file))
     .sort((a, b) => compareNames(a.key, b.key));
-  return [...groupBy(others, ({ file }) => file)].map(([path, items]) => ({
+  return [...Map.groupBy(others, ({ file }) => file)].map(([path, items]) => ({
     ...parseEntityKey(items[0]?.key ?? ''),
     path,
     isCompared: items.every(({ key }) => !uncompared.has(key)),

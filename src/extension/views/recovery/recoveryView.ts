@@ -1,6 +1,5 @@
 import { commands, type Disposable } from 'vscode';
 import { describeOperation, findDataLosses } from '../../../engine';
-import { groupBy } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import { contextKeys, viewIds } from '../../ids';
 import { Disposables } from '../../services/disposables';
@@ -102,7 +101,7 @@ function buildOperationRows(operations: Operations, shown: ShownRecovery | undef
         return { context: shown.context, stream: name, text, opening };
       }) ?? [];
   const recorded = interrupted.map((operation) => ({ ...operation, text: describeOperation(operation) }));
-  const contexts = groupBy([...closed.filter(({ opening }) => !opening), ...recorded], ({ context }) => context);
+  const contexts = Map.groupBy([...closed.filter(({ opening }) => !opening), ...recorded], ({ context }) => context);
   return [
     ...[...contexts].map(
       ([context, group]) =>

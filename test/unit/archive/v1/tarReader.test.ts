@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { TarReader } from '../../../../src/engine/archive/v1/tarReader';
-import { Header } from 'tar/header';
+import { Header } from 'tar/core/raw';
 import { buildTar, tarEnd, buildTarEntry, type TestFile } from '../makeArchive';
 
 /** Returns the path and content of each file in a tar. */
@@ -40,7 +40,7 @@ function buildHeader(type: 'Directory' | 'SymbolicLink' | 'GlobalExtendedHeader'
     ...(type === 'SymbolicLink' ? { linkpath: '/' } : {}),
   });
   header.encode();
-  return header.block!;
+  return Buffer.from(header.block!);
 }
 
 function patchTar(offset: number, value: number | string): Buffer {

@@ -9,7 +9,6 @@ import { recipientsIdOf } from '../../../catalog/logs/decryptionLog';
 import type { CatalogSet, RestorePoint } from '../../../catalog/restorePoint';
 import { messageOf } from '../../../errors';
 import type { StoredSequences } from '../../../model';
-import { groupBy } from '../../../util/groupBy';
 import { contextFolderOf, type StartedBackupRequest } from '../backupRequest';
 
 /**
@@ -45,7 +44,7 @@ export async function findPredecessors(
   try {
     const { catalog, points } = await readLatestChainPoints(streams, request, signal);
     const damagedSets = new Set([...catalog.input.damaged].map(({ set }) => set));
-    for (const [set, group] of groupBy(points, (point) => point.set)) {
+    for (const [set, group] of Map.groupBy(points, (point) => point.set)) {
       // Damage to any stream counts, because a set is copied only together with the entire sets that it needs.
       const hasDamage = [set, ...catalog.chains.findNeededSets([set]).keys()].some((each) => damagedSets.has(each));
       for (const point of group) {

@@ -1,5 +1,4 @@
 import type { LiveState } from '../../../results/configurationResults';
-import { groupBy } from '../../../util/groupBy';
 import type { LiveComparison } from './compareLive';
 
 /** How an existing stream and its durable consumers differ from their configurations in a backup. */
@@ -20,7 +19,7 @@ export function summarizeDifferences(
   { pairs, problems, source }: LiveComparison,
   streams: readonly string[],
 ): Map<string, StreamDifferences> {
-  const byStream = groupBy(
+  const byStream = Map.groupBy(
     pairs.map(({ compared }) => compared),
     ({ stream }) => stream,
   );

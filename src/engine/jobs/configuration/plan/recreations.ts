@@ -1,6 +1,5 @@
 import { isCancelled, toPlainError } from '../../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../../model';
-import { groupBy } from '../../../util/groupBy';
 import { listNamesToConfirm } from './confirmations';
 import { isSent, toRefusedItem, type PlannedConfiguration } from './plan';
 
@@ -22,7 +21,7 @@ export type CheckRecreation = (recreation: Recreation) => Promise<string[]>;
 export function listRecreations(planned: PlannedConfiguration[]): Recreation[] {
   const names = new Set(listNamesToConfirm({ items: planned }, ['recreates']));
   const affected = planned.filter((item) => isSent(item) && names.has(item.change.stream));
-  return [...groupBy(affected, ({ change }) => change.stream).values()].flatMap((items) => {
+  return [...Map.groupBy(affected, ({ change }) => change.stream).values()].flatMap((items) => {
     const own = items.find(({ change }) => change.kind === 'stream');
     const live = (own?.live ?? items[0]?.liveStream) as StreamConfig | undefined;
     if (live === undefined) return [];

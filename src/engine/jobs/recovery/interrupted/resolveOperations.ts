@@ -1,7 +1,6 @@
 import type { Emit } from '../../../progress';
 import { withWorkers } from '../../../transfer/threads/workerPool';
 import { Semaphore } from '../../../util/async/semaphore';
-import { groupBy } from '../../../util/groupBy';
 import type { UnfinishedOperation } from '../../journal/findOperations';
 import type { OperationContext } from '../../run/operationContext';
 import { TransferSlot } from '../../run/transferSlot';
@@ -68,7 +67,7 @@ export async function resolveOperations(
   const rolledBack = plans.flatMap(({ operation, isRollback }) => (isRollback ? operation : []));
   const warnings = await warnOfFinishedStreams(request.safetyFolder, rolledBack);
   const outcomes: ResolutionOutcome[] = [];
-  const waves = groupBy(plans, ({ operation }) => (request.parallel > 1 ? waveKeyOf(operation) : operation.folder));
+  const waves = Map.groupBy(plans, ({ operation }) => (request.parallel > 1 ? waveKeyOf(operation) : operation.folder));
   const resolveAll = async (shared: OperationContext) => {
     for (const wave of waves.values()) outcomes.push(...(await Promise.all(wave.map((plan) => resolve(plan, shared)))));
   };

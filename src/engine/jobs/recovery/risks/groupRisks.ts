@@ -6,7 +6,6 @@ import type {
   SavedStream,
   StreamRecovery,
 } from '../../../results/recoveryResults';
-import { groupBy } from '../../../util/groupBy';
 import { hasQuietLoss } from './assessRisks';
 import { findMirrorAhead } from './assessUnreachable';
 import { describeReset, findRepairMirror } from './describeResetBackups';
@@ -129,7 +128,7 @@ function toLossFigures({ name, lastVerifiedBackup: before, repair }: SavedStream
 
 function groupCautions(lost: readonly SavedStream[]): RiskGroups['cautions'] {
   const cautions = lost.flatMap(({ name, repair }) => repair?.cautions.map((caution) => ({ name, caution })) ?? []);
-  return [...groupBy(cautions, ({ caution }) => JSON.stringify(caution)).values()].map((group) => ({
+  return [...Map.groupBy(cautions, ({ caution }) => JSON.stringify(caution)).values()].map((group) => ({
     ...group[0]!.caution,
     streams: group.map(({ name }) => name),
   }));

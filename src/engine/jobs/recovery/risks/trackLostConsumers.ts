@@ -16,7 +16,6 @@ import { compareNames, maxConcurrentApiRequests } from '../../../nats/api/jetstr
 import type { RestoreConsumersResult } from '../../../results/consumerResults';
 import type { LostConsumer, RecoveryPicture, ResetConsumer, SeenStream } from '../../../results/recoveryResults';
 import { inParallel } from '../../../util/async/inParallel';
-import { groupBy } from '../../../util/groupBy';
 import { clockSkewMs } from '../../../util/serverTime';
 import { hasResettablePolicy } from '../../server/consumerPositioning';
 import { consumerLabelOf } from './lostConsumers';
@@ -68,7 +67,7 @@ export async function trackLostConsumers(
 ): Promise<{ streams: SeenStream[]; notKnown: string[] }> {
   if (locations.length === 0 || !picture.clustered) return { streams: [...observed], notKnown: [] };
   const stored = await readStoredRecords({ context, locations });
-  const storedByStream = groupBy(stored, ({ record }) => record.stream);
+  const storedByStream = Map.groupBy(stored, ({ record }) => record.stream);
   const folders = listContextFolders({ context, locations });
   const changes: (() => Promise<void>)[] = [];
   const streams = observed.map((stream): SeenStream => {

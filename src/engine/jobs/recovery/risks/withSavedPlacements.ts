@@ -1,7 +1,6 @@
 import { replacementBackupOf } from '../../../catalog/queries/recoveryBackups';
 import { isCancelled } from '../../../errors';
 import type { SeenStream } from '../../../results/recoveryResults';
-import { groupBy } from '../../../util/groupBy';
 import { openBackup } from '../../source/openBackup';
 
 /**
@@ -11,7 +10,7 @@ import { openBackup } from '../../source/openBackup';
 export async function withSavedPlacements(streams: readonly SeenStream[], signal: AbortSignal): Promise<SeenStream[]> {
   const silent = streams.filter(({ holds, placement }) => holds === undefined && placement === undefined);
   const placements = new Map<string, SeenStream['placement']>();
-  for (const [directory, group] of groupBy(silent, (stream) => replacementBackupOf(stream)?.directory)) {
+  for (const [directory, group] of Map.groupBy(silent, (stream) => replacementBackupOf(stream)?.directory)) {
     if (directory === undefined) continue;
     const names = group.map(({ name }) => name);
     const backup = openBackup(directory);

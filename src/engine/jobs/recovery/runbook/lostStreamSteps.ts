@@ -1,6 +1,5 @@
 import { replacementBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { StreamRecovery } from '../../../results/recoveryResults';
-import { groupBy } from '../../../util/groupBy';
 import { countOf } from '../../../util/text/format';
 import { adviseOnUsedFollowers } from '../../repairPlan/usedFollowers';
 import { describeMirrorAhead, findMirrorAhead, findMirrorToPromote } from '../risks/assessUnreachable';
@@ -253,7 +252,7 @@ function buildPromotionCommands(names: readonly string[], { streams }: RunbookSt
 }
 
 function buildRestoreCommands(names: readonly string[], { streams, report }: RunbookState): RunbookCommand[] {
-  const groups = groupBy(lookUpStreams(names, streams), (each) => matchesNoServer(each, report));
+  const groups = Map.groupBy(lookUpStreams(names, streams), (each) => matchesNoServer(each, report));
   return [...groups].flatMap(([isUnplaced, group]): RunbookCommand[] => {
     const targets = group.flatMap((each) => {
       const backup = replacementBackupOf(each);

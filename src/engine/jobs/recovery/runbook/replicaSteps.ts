@@ -1,5 +1,4 @@
 import type { StreamRecovery } from '../../../results/recoveryResults';
-import { groupBy } from '../../../util/groupBy';
 import { describeScaleUpRisk, isRiskyScaleUp } from '../../server/interestAdvice';
 import { isOffline } from '../risks/peerStates';
 import {
@@ -162,6 +161,6 @@ function buildPeerRemovalCommands(names: readonly string[], { streams }: Runbook
 }
 
 export function groupPeerRemovals(removals: readonly { stream: string; server: string }[]): RunbookCommand[] {
-  const byServer = groupBy(removals, ({ server }) => server);
+  const byServer = Map.groupBy(removals, ({ server }) => server);
   return [...byServer.values()].map((targets) => ({ id: 'removePeer', targets }));
 }

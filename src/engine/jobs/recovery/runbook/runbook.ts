@@ -3,7 +3,6 @@ import { findOpenResets } from '../../../catalog/queries/recoveryBackups';
 import { serverRules } from '../../../nats/api/serverRules';
 import type { RecoveryReport, RecoveryServer, StreamRecovery } from '../../../results/recoveryResults';
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
-import { groupBy } from '../../../util/groupBy';
 import { clientRestartAdvice } from '../../server/clientRestart';
 import { describeConsumersAhead } from '../../server/consumersAhead';
 import { describeLimitsInReach, explainLostBytes, limitLabelOf } from '../risks/limitsInReach';
@@ -234,7 +233,7 @@ function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): Runbo
     if ((!hasMetaQuorum || recoverableStatuses.includes(stream.verdict)) && !streams.has(stream.name))
       streams.set(stream.name, stream);
   }
-  const streamsByStatus = groupBy(streams.values(), ({ verdict }) => verdict);
+  const streamsByStatus = Map.groupBy(streams.values(), ({ verdict }) => verdict);
   const streamsWithVerdict: RunbookState['streamsWithVerdict'] = (...verdicts) =>
     verdicts.flatMap((verdict) => streamsByStatus.get(verdict) ?? []);
   const members = hasMetaQuorum ? meta?.peers : undefined;

@@ -1,6 +1,5 @@
 import { withoutPlacement, type NextStep } from '../../../nextStep';
 import type { RecoveryReport, StreamRepair } from '../../../results/recoveryResults';
-import { groupBy } from '../../../util/groupBy';
 import { listAcceptanceSteps, listFollowerSteps, listRepairSteps } from '../../repairPlan/listRepairSteps';
 import { createPositionStep } from '../risks/lostConsumers';
 import { planCliRemoval } from '../risks/planCliRemoval';
@@ -34,7 +33,7 @@ export function toNextSteps(command: RunbookCommand, report: RecoveryReport): Ne
         const others = repairs.filter(({ usedFollower }) => !usedFollower).slice(0, maxSteps);
         return [...listFollowerSteps(repairs).slice(0, maxSteps), ...others.flatMap(listRepairSteps)];
       }
-      return [...groupBy(targets, ({ source = '' }) => source)].slice(0, maxSteps).map(([source, group]) => ({
+      return [...Map.groupBy(targets, ({ source = '' }) => source)].slice(0, maxSteps).map(([source, group]) => ({
         kind: 'restore',
         source,
         streams: namesOf(group),

@@ -9,7 +9,6 @@ import type { StreamAccess } from '../../../serverStore/salvage/streamFiles';
 import { isWithin } from '../../../storage/address';
 import { throwIfAborted } from '../../../util/async/abort';
 import { isFenceName } from '../../../util/fenceName';
-import { groupBy } from '../../../util/groupBy';
 import { isStreamSelected, type StreamSelection } from '../../../util/streamSelection';
 import { decodeText, EncodingError } from '../../../util/text/decodeText';
 import { joinNames } from '../../../util/text/format';
@@ -147,7 +146,7 @@ function assertSelection(
     throw new BackupError('invalidOption', text, { option: 'account' });
   }
   const [, [first, second] = []] =
-    [...groupBy(selected, ({ stream }) => stream)].find(([, group]) => group.length > 1) ?? [];
+    [...Map.groupBy(selected, ({ stream }) => stream)].find(([, group]) => group.length > 1) ?? [];
   if (first === undefined || second === undefined) return;
   const text = `Stream ${first.stream} is in both ${first.folder} and ${second.folder}. Specify one of these folders as the source.`;
   throw new BackupError('invalidOption', text, { option: 'source' });

@@ -1,5 +1,4 @@
 import type { RunOptions } from '../../../nextStep';
-import { groupBy } from '../../../util/groupBy';
 import { stringifyJson } from '../../../util/json/losslessJson';
 import type { RunStep } from '../../journal/runSteps';
 import { formatNextSequence } from '../rewrite/nextSequence';
@@ -11,7 +10,7 @@ export function listRunSteps({ streams, requests }: Pick<RestorePlan, 'streams' 
     const request = requests?.get(planned.name);
     return request && isChanged(planned) ? toStep(planned, request) : [];
   });
-  const groups = groupBy(steps, (step) => JSON.stringify({ ...step, streams: [] }));
+  const groups = Map.groupBy(steps, (step) => JSON.stringify({ ...step, streams: [] }));
   return [...groups.values()].map((group) => ({ ...group[0]!, streams: group.flatMap((step) => step.streams) }));
 }
 

@@ -1,7 +1,6 @@
 import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
 import { selectNextBatch } from '../../../config/names/origins';
 import type { StreamConfig } from '../../../model';
-import { groupBy } from '../../../util/groupBy';
 import type { OperationContext } from '../../run/operationContext';
 import { openBackup, type OpenedBackup } from '../../source/openBackup';
 import { mergeRestorePlans } from './mergeRestorePlans';
@@ -58,11 +57,11 @@ async function splitIntoParts(
   signal: AbortSignal,
 ): Promise<Part[]> {
   const pending = new Set<Omit<Part, 'streams'> & { name: string; config: StreamConfig }>();
-  for (const [path, group] of groupBy(sources, ({ source }) => source)) {
+  for (const [path, group] of Map.groupBy(sources, ({ source }) => source)) {
     const source = openBackup(path, manifests);
     const names = group.map(({ name }) => name);
     const configs = new Map((await source.inspect(names, signal)).streams.map(({ name, config }) => [name, config]));
-    for (const [existing, streams] of groupBy(group, (each) => each.existing))
+    for (const [existing, streams] of Map.groupBy(group, (each) => each.existing))
       for (const { name } of streams) pending.add({ source, existing, name, config: configs.get(name) ?? { name } });
   }
   const parts: Part[] = [];

@@ -1,5 +1,4 @@
 import type { CopyOrder } from '../../../backupSet/location/location';
-import { Deferred } from '../../../util/async/deferred';
 import { inParallel } from '../../../util/async/inParallel';
 import { Semaphore } from '../../../util/async/semaphore';
 
@@ -20,7 +19,7 @@ export async function copyInOrder<T extends { bytes: number }, R>(
   copy: (set: T, order: CopyOrder) => Promise<R>,
 ): Promise<R[]> {
   const capacity = new Semaphore(maxBytesInFlight);
-  const stages = sets.map(() => ({ written: new Deferred(), listed: new Deferred() }));
+  const stages = sets.map(() => ({ written: Promise.withResolvers<void>(), listed: Promise.withResolvers<void>() }));
   let failure: { index: number; error: unknown } | undefined;
 
   async function copyOne(set: T, index: number): Promise<R> {

@@ -15,7 +15,6 @@ import type { StreamConfig } from '../../../model';
 import type { CopyBackupResult } from '../../../results/runResults';
 import { joinPath, resolvePath } from '../../../storage/address';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
-import { groupBy } from '../../../util/groupBy';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
 import { chainBytesOf } from '../../source/fetchArchives';
@@ -137,7 +136,7 @@ async function copyConfigurations(source: string, set: BackupSetWriter): Promise
       `${problem.error.message} The backup was not copied because it is damaged.`,
     );
   const files = found.filter(({ form }) => form !== 'manifest');
-  for (const [stream, group] of groupBy(files, (each) => each.stream)) {
+  for (const [stream, group] of Map.groupBy(files, (each) => each.stream)) {
     const config = group.find(({ kind }) => kind === 'stream')?.config as StreamConfig | undefined;
     const consumers = group.flatMap((each) => (each.kind === 'consumer' ? [each.config] : []));
     if (config !== undefined) await set.writeConfiguration(stream, config, consumers);

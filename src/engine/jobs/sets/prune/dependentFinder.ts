@@ -16,7 +16,6 @@ import { BackupError, isDamageCode } from '../../../errors';
 import { joinPath } from '../../../storage/address';
 import { pathExists, toFileProblem } from '../../../storage/storedFiles';
 import { inParallel } from '../../../util/async/inParallel';
-import { groupBy } from '../../../util/groupBy';
 import { joinNames } from '../../../util/text/format';
 
 const maxConcurrentSets = 8;
@@ -117,7 +116,7 @@ export class DependentFinder {
     // The increments of a set with a damaged manifest are lost anyway.
     if (entry instanceof BackupError)
       return isDamageCode(entry.code) || entry.code === 'notABackup' ? new Map() : 'unreadable';
-    const increments = groupBy(
+    const increments = Map.groupBy(
       entry.points.filter(({ parent }) => parent !== undefined),
       ({ parent }) => Date.parse(parent?.started ?? ''),
     );

@@ -13,7 +13,6 @@ import type { PruneBackupsResult, PrunedSet } from '../../../results/runResults'
 import { traitsOf } from '../../../storage/address';
 import { throwIfAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
-import { groupBy } from '../../../util/groupBy';
 import type { OperationContext } from '../../run/operationContext';
 import {
   createPrunePlan,
@@ -109,7 +108,7 @@ async function planWithVerifiedPoints(
     const unhashed = selectJustifyingPoints(plan, removed, rehashes ? Infinity : hashedNewestCount).filter(
       (point) => !hashed.has(point) && (rehashes || !traitsOf(point.set.directory).isMetered),
     );
-    const bySet = groupBy(unhashed, ({ set }) => set.directory);
+    const bySet = Map.groupBy(unhashed, ({ set }) => set.directory);
     for (const directory of bySet.keys()) await locks.lockSet(directory);
     const failed = await rehashRestorePoints(bySet, request, ctx);
     if (failed.length === 0) return plan;
@@ -194,7 +193,7 @@ async function findVanishedSets({ input }: Catalog, removed: ReadonlySet<string>
   const vanished: string[] = [];
   // Only the comparison of sets without a verdict depends on the sets between them.
   if (input.sets.every(({ safety, verdict }) => safety !== undefined || verdict?.since !== undefined)) return vanished;
-  for (const [folder, group] of groupBy(sets, dirname)) {
+  for (const [folder, group] of Map.groupBy(sets, dirname)) {
     const location = locationOf(folder);
     const findVanished = async () => {
       const surveyed = await location.surveySets(

@@ -7,8 +7,6 @@ import { BackupError, isCancelled, toPlainError, type PlainError } from '../../.
 import type { PrunedSet } from '../../../results/runResults';
 import { traitsOf } from '../../../storage/address';
 import { isStorageFailure } from '../../../storage/storage';
-import { Deferred } from '../../../util/async/deferred';
-import { groupBy } from '../../../util/groupBy';
 import { assertChangeable, assertNoOperationNeeds } from './assessSetDeletion';
 import { DependentFinder, describeDependents, type Siblings } from './dependentFinder';
 import { findCatalogSets, type PrunePlan, type PruneRequest } from './planPruning';
@@ -34,7 +32,7 @@ const checkedSetsPerRemoval = 20;
 interface ClearedSet {
   entry: CatalogSet;
   /** Whether the set has disappeared from the listings. Resolves as soon as that is certain. */
-  isUnlisted: Deferred<boolean>;
+  isUnlisted: PromiseWithResolvers<boolean>;
 }
 
 /** Removes the selected sets of a plan, newest first, and returns all its sets with their outcomes. Never throws. */
@@ -47,7 +45,7 @@ export async function removePrunedSets(
   const selected = plan.sets.filter(shouldRemove);
   const remover = new SetRemover(request, plan, findCatalogSets(plan, selected));
   const outcomes = new Map<string, PrunedSet>();
-  for (const [folder, sets] of groupBy(selected, ({ directory }) => dirname(directory))) {
+  for (const [folder, sets] of Map.groupBy(selected, ({ directory }) => dirname(directory))) {
     const batchSize = traitsOf(folder).isMetered && request.remove === undefined ? maxBatchSize : 1;
     // The client has already retried, so the remaining sets of an unavailable bucket are not attempted.
     let outage: PlainError | undefined;
@@ -98,7 +96,7 @@ class SetRemover {
       this.pending.delete(set.directory);
       try {
         const why = (await unreplaced).get(entry) ?? (await this.findObstacle(entry, await siblings, cleared));
-        const own = { entry, isUnlisted: new Deferred<boolean>() };
+        const own = { entry, isUnlisted: Promise.withResolvers<boolean>() };
         outcomes.push(why === undefined ? this.remove(set, own, [...cleared]) : Promise.resolve(toHeldBack(set, why)));
         if (why === undefined) cleared.push(own);
       } catch (error) {

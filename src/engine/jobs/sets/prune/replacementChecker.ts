@@ -10,7 +10,6 @@ import type { SetReader, VerifiedSets } from '../../../catalog/setReader';
 import { traitsOf } from '../../../storage/address';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../util/async/inParallel';
-import { groupBy } from '../../../util/groupBy';
 import { isCommandLine } from '../../../util/userTerms';
 
 const maxConcurrentSets = 8;
@@ -84,7 +83,7 @@ export class ReplacementChecker {
       this.sets.listVerifiedSets(directories),
       checksAgain && this.sets.checkAll(directories, { signal: this.signal }),
     ]);
-    const doubtful = groupBy(await this.findDoubtfulPoints(remotePoints, verified, comparesObjects), ({ point }) =>
+    const doubtful = Map.groupBy(await this.findDoubtfulPoints(remotePoints, verified, comparesObjects), ({ point }) =>
       keyOf(point),
     );
     const unreplaced = new Map<CatalogSet, string>();
@@ -105,7 +104,7 @@ export class ReplacementChecker {
     comparesObjects: boolean,
   ): Promise<DoubtfulPoint[]> {
     const found = await inParallel(
-      [...groupBy(points, ({ point }) => point.set)],
+      [...Map.groupBy(points, ({ point }) => point.set)],
       maxConcurrentSets,
       async ([set, group]) => {
         const failures = await this.sets.readFailures(set.directory, verified);
@@ -145,7 +144,7 @@ export class ReplacementChecker {
       const manifest = await readManifest(set.directory).catch(ignoreUnreadable);
       if (manifest === undefined) return undefined;
       const paths = manifest.files.map(({ path }) => path);
-      this.filesByStream.set(set, groupBy(paths, createStreamLookup(manifest)));
+      this.filesByStream.set(set, Map.groupBy(paths, createStreamLookup(manifest)));
     }
     return this.filesByStream.get(set);
   }
@@ -182,12 +181,12 @@ export function selectJustifyingPoints(
   removed: readonly CatalogSet[],
   newestCount: number,
 ): RestorePoint[] {
-  const removedByStream = groupBy(
+  const removedByStream = Map.groupBy(
     removed.flatMap(({ points }) => points),
     keyOf,
   );
   const selected = new Set<RestorePoint>();
-  for (const [key, group] of groupBy(findReplacementPoints(reliedOn, removed), ({ point }) => keyOf(point))) {
+  for (const [key, group] of Map.groupBy(findReplacementPoints(reliedOn, removed), ({ point }) => keyOf(point))) {
     const points = group.map(({ point }) => point).sort((a, b) => a.time - b.time);
     const successors = (removedByStream.get(key) ?? []).flatMap(
       ({ time }) => points.find((each) => each.time >= time) ?? [],

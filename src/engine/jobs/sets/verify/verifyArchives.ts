@@ -16,7 +16,6 @@ import { joinPath, traitsOf } from '../../../storage/address';
 import { WorkerPool } from '../../../transfer/threads/workerPool';
 import { inParallel } from '../../../util/async/inParallel';
 import { Semaphore } from '../../../util/async/semaphore';
-import { groupBy } from '../../../util/groupBy';
 import { countOf, formatBytes } from '../../../util/text/format';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
@@ -267,7 +266,7 @@ class AncestorVerifier {
   /** Records the archives that were intact, with one write for each set. Never throws. */
   async recordIntactArchives(): Promise<void> {
     await inParallel(
-      [...groupBy(this.intact, ({ link }) => link.set)],
+      [...Map.groupBy(this.intact, ({ link }) => link.set)],
       maxConcurrentRecords,
       async ([set, archives]) => {
         // A matching hash does not rule out the damage that a verification with the private key found.

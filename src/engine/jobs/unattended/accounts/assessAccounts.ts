@@ -1,4 +1,3 @@
-import { groupBy } from '../../../util/groupBy';
 import { countOf, joinFirstNames } from '../../../util/text/format';
 import type { RunReport } from '../../run/assessment';
 import type { RunStatus } from '../../run/exitCodes';
@@ -41,7 +40,7 @@ export function assessAccounts(
   { kind, success }: AccountsTask,
 ): Pick<RunReport, 'status' | 'summary'> {
   const attempted = accounts.filter(({ isSkipped }) => !isSkipped);
-  const byStatus = groupBy(attempted, ({ status }) => status);
+  const byStatus = Map.groupBy(attempted, ({ status }) => status);
   const problems = (Object.keys(labels) as (keyof typeof labels)[]).filter((status) => byStatus.has(status));
   const describe = (label: string, group: readonly AccountStatus[] = []) =>
     group.length === 0

@@ -3,7 +3,6 @@ import { messageOf } from '../../../errors';
 import type { ConnectionSettings } from '../../../model';
 import type { ServerReport } from '../../../nats/cluster/serverReports';
 import { throwIfAborted } from '../../../util/async/abort';
-import { groupBy } from '../../../util/groupBy';
 import { isStreamSelected, matchesPattern, type StreamSelection } from '../../../util/streamSelection';
 import { quoteShellWord } from '../../../util/text/escape';
 import { countOf, joinFirstNames, joinNames } from '../../../util/text/format';
@@ -94,7 +93,7 @@ function findDomain({ deployment }: BackedUpAccount, servers: readonly ServerRep
 
 /** An account may have streams only on a server that is down. */
 function describeSilentPeers(servers: readonly ServerReport[]): string | undefined {
-  const silent = [...groupBy(servers, ({ domain }) => domain).values()].reduce(
+  const silent = [...Map.groupBy(servers, ({ domain }) => domain).values()].reduce(
     (sum, group) => sum + Math.max(...group.map(({ meta }) => (meta?.size ?? 0) - group.length), 0),
     0,
   );

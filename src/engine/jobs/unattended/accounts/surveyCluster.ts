@@ -5,7 +5,6 @@ import type { ServerReport } from '../../../nats/cluster/serverReports';
 import { connectServer } from '../../../nats/connection/connect';
 import { listRoutes } from '../../../nats/connection/listRoutes';
 import { raceWithAbort } from '../../../util/async/abort';
-import { groupBy } from '../../../util/groupBy';
 import { joinNames } from '../../../util/text/format';
 
 /** An account in one JetStream domain. */
@@ -54,9 +53,9 @@ export async function surveyCluster(
 
 function listAccounts(servers: readonly ServerReport[]): ClusterAccount[] {
   const parts = servers.flatMap(({ domain, accounts }) => accounts.map((account) => ({ ...account, domain })));
-  return [...groupBy(parts, ({ id, domain }) => `${domain} ${id}`).values()].flatMap((group) => {
+  return [...Map.groupBy(parts, ({ id, domain }) => `${domain} ${id}`).values()].flatMap((group) => {
     const replicas = group.flatMap(({ streams }) => streams);
-    return group[0] === undefined ? [] : { ...group[0], streams: groupBy(replicas, ({ config }) => config.name) };
+    return group[0] === undefined ? [] : { ...group[0], streams: Map.groupBy(replicas, ({ config }) => config.name) };
   });
 }
 

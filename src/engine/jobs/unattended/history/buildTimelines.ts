@@ -11,8 +11,8 @@ import type { CatalogSet, RestorePoint } from '../../../catalog/restorePoint';
 import type { DrillRecord } from '../../../results/drillResults';
 import type { StreamMismatch } from '../../../results/recoveryResults';
 import { joinPath } from '../../../storage/address';
+import { addToGroups } from '../../../util/addToGroups';
 import { EventLoopYielder, mapYielding } from '../../../util/async/eventLoopYielder';
-import { groupBy } from '../../../util/groupBy';
 import { exitCodes } from '../../run/exitCodes';
 import { toListedSet } from '../status/listBackups';
 import type { LocationRecords } from '../status/readStatus';
@@ -30,7 +30,7 @@ export async function buildTimelines(
 ): Promise<{ pointsByStream: Map<string, StreamPoint[]>; resets: ResetEvent[] }> {
   const yielder = new EventLoopYielder();
   const pointsByStream = new Map<string, StreamPoint[]>();
-  const addPoint = (stream: string, point: StreamPoint) => groupBy([point], () => stream, pointsByStream);
+  const addPoint = (stream: string, point: StreamPoint) => addToGroups([point], () => stream, pointsByStream);
   for (const set of catalog.input.sets) {
     const event = set.directory;
     const unsaved = new Map(set.failures);
@@ -132,7 +132,7 @@ export async function listRunEvents(location: LocationHistory, straySets: Readon
   );
   const events: HistoryRun[] = [...eventsBySet.values(), ...unreadableSets.map(toUnreadableEvent)];
   const incompleteSets = new Set(catalog.regularSets.filter((set) => set.failures.size > 0 || set.mayLackStreams));
-  for (const [ended, group] of groupBy(
+  for (const [ended, group] of Map.groupBy(
     failures.toSorted((a, b) => a.ended - b.ended),
     (each) => each.ended,
   )) {

@@ -1,7 +1,6 @@
 import { basename } from 'node:path';
 import { describeThawing } from '../../../catalog/setHealth';
 import { createRepairStep, type NextStep } from '../../../nextStep';
-import { groupBy } from '../../../util/groupBy';
 import { restrictNames, type StreamSelection } from '../../../util/streamSelection';
 import { countOf, formatAge, formatBytes } from '../../../util/text/format';
 import { listFollowerSteps, listPartialLossSteps } from '../../repairPlan/listRepairSteps';
@@ -111,7 +110,7 @@ function listLossSteps({ streams, usedFollowers = [] }: BackupStatus, selection:
 }
 
 function describeHeldSets(sets: readonly HeldSet[]): string[] {
-  return [...groupBy(sets, ({ release }) => release)].flatMap(([release, group]) => {
+  return [...Map.groupBy(sets, ({ release }) => release)].flatMap(([release, group]) => {
     const size = formatBytes(group.reduce((sum, { bytes }) => sum + bytes, 0));
     const named = group.slice(0, maxNamedSets);
     return [

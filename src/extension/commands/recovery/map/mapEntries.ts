@@ -1,5 +1,4 @@
 import { hasLostData, riskOf, type RecoveryReport, type SavedStream, type StreamRecovery } from '../../../../engine';
-import { groupBy } from '../../../../engine/helpers';
 import type { ListView } from '../../../../webview/protocol/list';
 import type { Mark } from '../../../../webview/protocol/recoveryMap';
 import { t } from '../../../ui/l10n';
@@ -43,7 +42,7 @@ function buildGroups({ streams, onlyInBackups = [] }: RecoveryReport): StatusGro
   const lost = [...onlyInBackups.filter(riskOf), ...streams.filter(hasLostData)];
   const deleted = onlyInBackups.filter((stream) => riskOf(stream) === undefined);
   const groups: StatusGroup[] = [
-    ...[...groupBy(lost, ({ repair }) => formatLossStatus(repair))].map(([text, entries]): StatusGroup => ({
+    ...[...Map.groupBy(lost, ({ repair }) => formatLossStatus(repair))].map(([text, entries]): StatusGroup => ({
       status: { shape: 'error', text },
       isAtRisk: true,
       entries,

@@ -6,7 +6,7 @@ import {
   noteSummaries,
   type PlanWarning,
 } from '../../../../engine';
-import { groupBy, withFinalPeriod } from '../../../../engine/helpers';
+import { withFinalPeriod } from '../../../../engine/helpers';
 import type { Note } from '../../../../webview/protocol/note';
 import { formatFirstNames } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
@@ -42,7 +42,7 @@ export function arrangeNotes(review: RestoreReview): { shared: RawNote[]; rows: 
   const uploadCount = choices.filter(({ action }) => isUpload(action)).length;
   const uses = listed.flatMap(({ choice, notes }) => dropRepeats(notes).map((note) => ({ ...note, choice })));
   const shared = new Map<string | undefined, RawNote & { omitsNames: boolean }>();
-  for (const [text, group] of groupBy(uses, (use) => use.text)) {
+  for (const [text, group] of Map.groupBy(uses, (use) => use.text)) {
     const { severity } = group[0]!;
     const isGeneral = group.length === uploadCount && group.every(({ choice }) => isUpload(choice.action));
     if (group.length === 1 || (severity === 'error' && !isGeneral)) continue;

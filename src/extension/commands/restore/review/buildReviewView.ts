@@ -8,7 +8,7 @@ import {
   outlineStream,
   type PlannedStream,
 } from '../../../../engine';
-import { formatBytes, groupBy, groupDigits } from '../../../../engine/helpers';
+import { formatBytes, groupDigits } from '../../../../engine/helpers';
 import type { ListView } from '../../../../webview/protocol/list';
 import type { Note } from '../../../../webview/protocol/note';
 import type { ReviewView, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
@@ -248,7 +248,7 @@ function describePlan(review: RestoreReview): string {
   const planned = review.rows.flatMap((row) => review.planOf(row)?.planned ?? []);
   const restorable = planned.filter(({ action }) => action === 'restore' || action === 'replace');
   const skipped = review.choices.filter(({ row, action }) => action === 'skip' && !isSkippedAsUnchanged(row));
-  const updates = groupBy(
+  const updates = Map.groupBy(
     review.choices.filter(({ action }) => action === 'update'),
     ({ row }) => mayNeedUpdate(review.comparisons.find(row)),
   );

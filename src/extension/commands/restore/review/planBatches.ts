@@ -1,5 +1,5 @@
 import { originStreamNamesOf, type RestoreRequest, type StreamConfig, type StreamRepair } from '../../../../engine';
-import { groupBy, stringifyJson } from '../../../../engine/helpers';
+import { stringifyJson } from '../../../../engine/helpers';
 
 /** The restore that one row requests. */
 export interface StreamRequest {
@@ -53,8 +53,8 @@ export function buildBatchRequest([first, ...others]: [StreamRequest, ...StreamR
 
 /** Returns the rows of `changed` and of all requests that are connected to them through mirrors and sources. */
 export function findConnectedRows(changed: readonly StreamRequest[], all: readonly StreamRequest[]): Set<number> {
-  const byName = groupBy(all, ({ name }) => name);
-  const readers = groupBy(
+  const byName = Map.groupBy(all, ({ name }) => name);
+  const readers = Map.groupBy(
     all.flatMap((reader) => originStreamNamesOf(reader.config).map((origin) => ({ origin, reader }))),
     ({ origin }) => origin,
   );

@@ -8,7 +8,6 @@ import {
   type RestoreRequest,
 } from '../../../../engine';
 import {
-  groupBy,
   isObject,
   isSubjectFilter,
   JsoncSyntaxError,
@@ -64,7 +63,7 @@ export function readChoices(rows: readonly ReviewRow[], existing: ExistingStream
     const fittedReplicas = usesBackupReplicas ? fitReplicas(configOf(row), isStandalone) : undefined;
     return { row, action, name: restoredNameOf(row, existing), fittedReplicas };
   });
-  const byName = groupBy(
+  const byName = Map.groupBy(
     choices.filter(({ action }) => isUpload(action)),
     ({ name }) => name,
   );

@@ -1,5 +1,4 @@
 import { toBackupError, unknownDifferences, type StreamDifferences } from '../../../../engine';
-import { groupBy } from '../../../../engine/helpers';
 import type { ReviewRow } from './reviewRow';
 
 export interface ComparingEngine {
@@ -57,7 +56,7 @@ export class ReviewComparisons {
 
   private async compareDueRows(signal: AbortSignal): Promise<void> {
     const pending = signal.aborted ? [] : this.listDueRows().filter((row) => this.find(row) === undefined);
-    for (const [source, rows] of groupBy(pending, ({ from }) => from.source)) {
+    for (const [source, rows] of Map.groupBy(pending, ({ from }) => from.source)) {
       const streams = rows.map(({ stream }) => stream);
       const differences = await this.engine.compare(source, streams, signal).catch((error: unknown) => {
         const unknown = unknownDifferences(toBackupError(error).message);

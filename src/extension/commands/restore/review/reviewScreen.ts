@@ -14,7 +14,7 @@ import {
   type StreamListing,
   type StreamRepair,
 } from '../../../../engine';
-import { groupBy, onAbort, withOptionNames } from '../../../../engine/helpers';
+import { onAbort, withOptionNames } from '../../../../engine/helpers';
 import type { LinkName, RowAction } from '../../../../webview/protocol/restoreReview';
 import { commandId } from '../../../ids';
 import type { BackupSets } from '../../../services/backups/backupSets';
@@ -270,7 +270,7 @@ export class ReviewScreen {
     backups: ReviewBackups,
     signal: AbortSignal,
   ): Promise<string[]> {
-    const sources = [...groupBy(rows, ({ from }) => backups.open(from))].map(([backup, group]) => ({
+    const sources = [...Map.groupBy(rows, ({ from }) => backups.open(from))].map(([backup, group]) => ({
       backup,
       streams: group.map(({ stream }) => stream),
     }));

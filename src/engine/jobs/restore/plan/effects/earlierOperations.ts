@@ -3,7 +3,6 @@ import type { StreamListing } from '../../../../model';
 import { stepsFieldOf, type Advice } from '../../../../nextStep';
 import type { StreamRestoreResult } from '../../../../results/runResults';
 import { maxBigint } from '../../../../util/bigintBounds';
-import { groupBy } from '../../../../util/groupBy';
 import { isInsideFolder } from '../../../../util/paths';
 import { listFences } from '../../../journal/closedStreams';
 import { belongsTo } from '../../../journal/fenceState';
@@ -53,7 +52,7 @@ export class EarlierOperations {
     }
     return new EarlierOperations(
       request,
-      groupBy(own, ({ stream }) => stream),
+      Map.groupBy(own, ({ stream }) => stream),
       deleted,
       onSameServer,
     );

@@ -4,7 +4,6 @@ import type { StreamObservation } from '../../../../catalog/judgement/records';
 import { readHistory } from '../../../../catalog/logs/historyLog';
 import { decodeSample } from '../../../../catalog/streamSample';
 import type { StreamInfo } from '../../../../model';
-import { groupBy } from '../../../../util/groupBy';
 import type { RestoreRequest } from '../restorePlan';
 
 /** The restores and merges that the catalog records for a server. They are read on first use, because most plans need none. */
@@ -40,6 +39,6 @@ export class FinishedRestores {
     const finished = (await Promise.all(reads))
       .flatMap((log) => log?.observations ?? [])
       .filter(({ isRestored, merge, target }) => (isRestored ?? merge) && mayBeSameDeployment(this.target, target));
-    return groupBy(finished, ({ stream }) => stream);
+    return Map.groupBy(finished, ({ stream }) => stream);
   }
 }

@@ -5,7 +5,6 @@ import { BackupError, isCancelled, messageOf } from '../../../../errors';
 import type { SequenceRange, StreamInfo } from '../../../../model';
 import { toStreamState } from '../../../../nats/api/replies';
 import type { MergeTaskResult } from '../../../../transfer/threads/mergeTask';
-import { groupBy } from '../../../../util/groupBy';
 import { appendRange } from '../../../../util/sequenceRanges';
 import { joinNames } from '../../../../util/text/format';
 import type { OperationContext } from '../../../run/operationContext';
@@ -140,7 +139,7 @@ async function simulate(
 
 function combineResults(planned: PlannedStream, results: readonly MergeTaskResult[]): MergeTaskResult {
   const reports = results.map(({ report }) => report);
-  const byConsumer = groupBy(
+  const byConsumer = Map.groupBy(
     results.flatMap(({ effects }) => effects),
     ({ name }) => name,
   );
