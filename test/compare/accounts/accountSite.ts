@@ -21,8 +21,6 @@ import { buildLeafConfig, buildServerConfig, findMaxHaAssets, hasLeafNode, hubDo
 export interface Disturbance {
   /** Matches the request, in the client protocol, that waits for the event. */
   request: RegExp;
-  /** Number of matching requests that pass before it. Default: 0. */
-  skip?: number;
   cause(tool: ChildProcess): Promise<void> | void;
 }
 
@@ -112,13 +110,12 @@ export class AccountSite {
     redirect();
     const env = { ...buildToolEnv(this.root), NATS_CONTEXT: 'prod' };
     const { child, ended } = startTool(args, this.root, env, this.tool.file);
-    let remaining = disturbance?.skip ?? 0;
     let caused: Promise<unknown> | undefined;
     this.hold = (text) => {
       if (text.startsWith('CONNECT ')) redirect();
       for (const [, stream = '', body = ''] of text.matchAll(uploadRequest))
         this.uploads.set(stream, (JSON.parse(body) as { config: Partial<StreamConfig> }).config);
-      if (disturbance?.request.test(text) !== true || remaining-- !== 0) return undefined;
+      if (disturbance?.request.test(text) !== true || caused !== undefined) return undefined;
       this.transcript.push(`# The next run is disturbed at ${disturbance.request.exec(text)?.[0]}`);
       return (caused = Promise.resolve(disturbance.cause(child)));
     };

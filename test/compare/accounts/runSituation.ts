@@ -220,7 +220,10 @@ class SituationRun {
   }
 
   private chooseDisturbance(): Disturbance | undefined {
-    const moment = { request: matchUploadStart('S\\d+'), skip: this.random.intBelow(3) };
+    // Both builds must be disturbed at the same stream, although they can upload in different orders.
+    const request = matchUploadStart(
+      this.random.pick(this.streams.filter(({ shape }) => shape.role === 'stream')).name,
+    );
     const disturbances: Partial<Record<Situation['surroundings'], Disturbance['cause']>> = {
       'a restart during the run': async () => {
         await this.site.restartFirstServer();
@@ -232,7 +235,7 @@ class SituationRun {
       },
     };
     const cause = disturbances[this.situation.surroundings];
-    return cause && { ...moment, cause };
+    return cause && { request, cause };
   }
 
   /** Runs `body` while the situation's publishers write to every stream that has subjects. */
