@@ -14,7 +14,7 @@ export type Deployment = {
   serverId: string;
   /** The account that the credentials name, if any. Under an auth callout, it is the sentinel's and not that of the streams. */
   account?: string;
-  /** The account of the streams, if the server has reported it. Release 0.10.0 does not record it. */
+  /** The account of the streams, if the server has reported it. Older sets lack it. */
   owner?: AccountIdentity;
 };
 
