@@ -23,6 +23,7 @@ export const releaseCommits: readonly string[] = [
   'd0f7e96',
   '21d618f',
   'f40548a',
+  '623722f',
 ];
 
 export function archivePathOf(commit: string): string {
