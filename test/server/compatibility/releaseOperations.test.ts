@@ -103,7 +103,12 @@ async function recreateInterruption(site: ToolSite, fixture: string, operation: 
   }
   const closedConfig = pausedConfig ?? uploadConfig;
   if (closedConfig !== undefined) {
-    await runRestore(restoreRequest(plainSettings(url), site.listSets().at(pausedConfig ? -1 : 0) ?? ''));
+    const source = site.listSets().at(pausedConfig ? -1 : 0) ?? '';
+    // The upload may have continued after the sequences of the stream that it replaced.
+    const seq = BigInt(operation.outcomes['finish']?.streams['ORDERS']?.lastSeq ?? 0) + 1n;
+    await runRestore(
+      restoreRequest(plainSettings(url), source, uploadConfig && { nextSequence: { seq, isExact: true } }),
+    );
     await site.update('ORDERS', closedConfig);
   }
   if (fence !== undefined) await raiseFence(url, fence);
