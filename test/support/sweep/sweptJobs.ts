@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { AckPolicy, DeliverPolicy, RetentionPolicy, type JetStreamManager, type NatsConnection } from 'nats';
 import { numbered } from '../engine/useMergeSite';
@@ -49,6 +50,8 @@ export async function createAccount({ url, replicas }: SweepSite): Promise<void>
       await jsm.streams.add({ name, subjects: [`${name}.*`], retention, num_replicas: replicas });
       await jsm.consumers.add(name, worker);
       await publish(nc, name, numbered('done', 3));
+      // A new consumer in a cluster can reply to a pull before it has seen the messages, which would end the work.
+      await eventually(async () => assert.equal((await jsm.consumers.info(name, 'worker')).num_pending, 3));
       await work(nc, name, worker, ['ack', name === failing ? 'fail' : 'ack', 'ack', 'ack']);
       await publish(nc, name, numbered('waiting', 3));
     }
