@@ -192,6 +192,13 @@ describe(`a plain restore with an interest stream on nats-server ${newestV1Versi
   });
 
   it('does not continue on another server between its uploads', async () => {
+    // A stream that republishes into the interest stream is uploaded after it.
+    await site.tool.run(0, ...restore);
+    await withClient(server.url, (_, jsm) =>
+      jsm.streams.add({ name: 'RELAY', republish: { src: 'RELAY', dest: 'ORDERS.new' } }),
+    );
+    await site.tool.run(0, 'backup');
+    for (const name of ['RELAY', ...names]) await deleteStream(server.url, name);
     const other = await site.link.startServer();
     const { code, output } = await site.run(restore, swapSteps['before the fence is deleted'], () =>
       Promise.resolve(site.redirect(other)),
