@@ -45,6 +45,8 @@ export async function buildRelease(revision: string, folder: string): Promise<Re
     format: 'cjs',
     mainFields: ['module', 'main'],
     nodePaths: [join(repositoryRoot, 'node_modules')],
+    // Releases before 0.11.0 import these modules of tar 7.
+    alias: { 'tar/header': 'tar/core/raw', 'tar/pax': 'tar/core/raw' },
     plugins: [omitSnappy],
     logLevel: 'warning',
   });
