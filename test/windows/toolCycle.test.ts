@@ -77,7 +77,7 @@ for (const version of windowsNodeVersions) {
       const expected = await readStreams();
       await publishOrder();
       const replace = ['--stream', 'ORDERS', '--existing', 'replace', '--confirm', 'ORDERS', '--yes'];
-      await runOnServer(0, 'restore', ...location(), ...replace);
+      await runOnServer(0, 'restore', ...location(), ...replace, '--next-sequence', 'backup');
       assert.deepEqual(await readStreams(), expected);
     });
 
