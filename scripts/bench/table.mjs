@@ -57,8 +57,7 @@ export function summarizeMeasurements(measurements) {
  * @param {(each: Measurement) => string} keyOf
  */
 function groupMeasurements(measurements, keyOf) {
-  const keys = [...new Set(measurements.map(keyOf))];
-  return keys.map((key) => measurements.filter((each) => keyOf(each) === key));
+  return [...Map.groupBy(measurements, keyOf).values()];
 }
 
 /** @param {string[]} cells */
