@@ -65,9 +65,7 @@ for (const code of ['EISDIR', 'ENOENT']) {
         writeFileSync(temp('outside', 'file'), 'secret');
         symlinkSync(temp('outside', 'folder'), temp('set', 'folder'));
         symlinkSync('folder/../file', temp('set', 'link'));
-        // Node.js 26 resolves the link correctly. With earlier versions, the result is rejected as another file.
-        const code = /^(archiveMismatch|fileAccess)$/;
-        await assert.rejects(assertInsideFolder(temp('set'), temp('set', 'link')), { code });
+        await assert.rejects(assertInsideFolder(temp('set'), temp('set', 'link')), { code: 'archiveMismatch' });
       });
 
       it('rejects a target that is a link to a set', async () => {
