@@ -6,6 +6,8 @@ import { runWindowsNode, windowsNodeVersions } from './wine';
 
 const version = windowsNodeVersions.at(-1) ?? '';
 const processCount = 2;
+/** Each unit test has its own timeout. Together, they can take over 20 minutes while the full tier shares the CPUs. */
+const timeoutMs = 3_600_000;
 
 describe(`the unit tests on Node.js ${version} for Windows`, () => {
   it('pass', async () => {
@@ -31,5 +33,5 @@ describe(`the unit tests on Node.js ${version} for Windows`, () => {
     const count = (kind: string) =>
       runs.reduce((sum, { out }) => sum + Number(new RegExp(`^ {2}(\\d+) ${kind}`, 'm').exec(out)?.[1] ?? 0), 0);
     console.log(`    Under Wine, ${count('passing')} unit tests passed and ${count('pending')} were skipped.`);
-  });
+  }).timeout(timeoutMs);
 });
