@@ -123,6 +123,8 @@ for (const version of natsServerVersions.slice(-2)) {
       await accounts.createStream('LOG', ['n1', 'n2', 'n3']);
       await site.fill('LOG', 0.8 * limit);
       await site.addServer();
+      // Without a system context, only the meta leader reports the usage, and n4 may not have received that of n3.
+      await site.cluster.moveMetaLeaderTo('n1');
       await site.cluster.server('n3').stop();
 
       for (const line of findStep(await site.readSteps(), /Remove n3 from the peers/).commands) await site.paste(line);
@@ -135,6 +137,21 @@ for (const version of natsServerVersions.slice(-2)) {
       await site.setLimit(14 * mebibyte);
       await eventually(() => client.jetstream().publish('LOG', 'entry'));
       await eventually(() => run(0, 'assess', ...prod));
+    });
+
+    it('report a reached limit even if the meta leader has joined after the crash', async () => {
+      const site = await start({ maxFile: limit });
+      const { accounts, client } = site.cluster;
+      await accounts.createStream('LOG', ['n1', 'n2', 'n3']);
+      await site.fill('LOG', 0.8 * limit);
+      await site.cluster.moveMetaLeaderTo('n1');
+      await site.cluster.server('n3').stop();
+      await site.addServer();
+
+      for (const line of findStep(await site.readSteps(), /Remove n3 from the peers/).commands) await site.paste(line);
+      await eventually(() => assert.rejects(client.jetstream().publish('LOG', 'probe'), /resource limits exceeded/));
+      await site.cluster.moveMetaLeaderTo('n4');
+      findStep(await site.readSteps(), /raise the account's limit for file storage from 10 MiB to 14 MiB/);
     });
 
     it('need no higher limit if the server is removed before a repair', async () => {

@@ -212,6 +212,17 @@ export class InterestCluster {
     await Promise.all(moves);
   }
 
+  async moveMetaLeaderTo(server: string): Promise<void> {
+    await eventually(async () => {
+      const reply = await this.system.request(reportSubject, JSON.stringify({ server_name: server }));
+      if (reply.json<{ data: { meta_cluster: ClusterInfo } }>().data.meta_cluster.leader === server) return;
+      await requestApi(this.system, 'META.LEADER.STEPDOWN', { placement: { preferred: server } });
+      // Another step-down during the election would disturb it.
+      await delay(1000);
+      assert.fail(`${server} does not lead the meta group`);
+    });
+  }
+
   /** Stops the clients, drains the consumers, and returns the number of acknowledged messages that never arrived, by stream. */
   async countLostMessages(): Promise<Record<string, number>> {
     await this.stopClients();

@@ -1,4 +1,4 @@
-import type { ClusterInfo, JsonObject, StreamInfo } from '../../model';
+import type { AccountInfo, ClusterInfo, JsonObject, StreamInfo } from '../../model';
 import { isFenceName } from '../../util/fenceName';
 import { listOf, numberOf, objectOf, textOf, toClusterInfo, toStreamInfo } from '../api/replies';
 
@@ -16,6 +16,15 @@ interface StorageUsage {
   /** Sum of the `max_bytes` of the server's streams. */
   reserved: number;
   limit: number;
+}
+
+/** An account as one server sees it. `storage` and `memory` are the bytes that this server counts for the whole cluster. */
+interface AccountReport extends Pick<AccountInfo, 'storage' | 'memory'> {
+  /** The public key in operator mode, where `name` is only a display name. */
+  id: string;
+  name: string;
+  /** The server's own replicas. */
+  streams: StreamInfo[];
 }
 
 /** One server's report on its JetStream state. */
@@ -46,8 +55,7 @@ export interface ServerReport {
    * peers.
    */
   meta?: ClusterInfo & MetaGroupSize;
-  /** The server's own replicas, by account. In operator mode `id` is the public key and `name` is only a display name. */
-  accounts: { id: string; name: string; streams: StreamInfo[] }[];
+  accounts: AccountReport[];
 }
 
 /** Parses a JSZ reply. Returns undefined for an error, or if the server does not run JetStream. */
@@ -86,6 +94,8 @@ export function toServerReport({ server, data }: JsonObject): ServerReport | und
       return {
         id: textOf(detail['id']),
         name: textOf(detail['name']),
+        storage: numberOf(detail['storage']),
+        memory: numberOf(detail['memory']),
         streams: listOf(detail['stream_detail'])
           .map((each) => toLocalStreamInfo(objectOf(each), name))
           .filter(({ config }) => !isFenceName(config.name)),

@@ -14,7 +14,7 @@ function buildReports(...replicaStates: [lastSeq: number, messages: number][]): 
       cluster: { name: 'C', leader: 'n1', replicas: index === 0 ? others : [] },
     });
     const name = `n${index + 1}`;
-    const accounts = [{ id: 'APP', name: 'APP', streams: [stream] }];
+    const accounts = [{ id: 'APP', name: 'APP', storage: 0, memory: 0, streams: [stream] }];
     return { name, id: name, version: '2.15.2', domain: '', tags: [], ...idleServer, accounts };
   });
 }

@@ -28,7 +28,7 @@ function buildStream([first_seq, last_seq, messages]: Replica, config: JsonObjec
 function buildReports(replicas: Replica[], config?: JsonObject): ServerReport[] {
   return replicas.map((replica, index) => {
     const name = `n${index + 1}`;
-    const accounts = [{ id: 'APP', name: 'APP', streams: [buildStream(replica, config)] }];
+    const accounts = [{ id: 'APP', name: 'APP', storage: 0, memory: 0, streams: [buildStream(replica, config)] }];
     return { name, id: name, version: '2.15.4', domain: '', tags: [], ...idleServer, accounts };
   });
 }

@@ -259,7 +259,7 @@ async function buildReport(
     backups,
   };
   const observedStreams = await mapYielding(buildObservedStreams(found, servers, standaloneServer), withRepair);
-  const limitsInReach = live.isComplete ? await findLimitsInReach(api, observedStreams, clusterState) : [];
+  const limitsInReach = live.isComplete ? await findLimitsInReach(api, observedStreams, clusterState, reports.own) : [];
   if (limitsInReach.length > 0) clusterState.limitsInReach = limitsInReach;
   const checked = await checkConsumers(run, observedStreams, reports.suspects);
   const clusters = new Map(listed.streams.map(({ config, cluster }) => [config.name, cluster?.name]));

@@ -7,6 +7,7 @@ import { isBackupError, isCancelled } from '../../../errors';
 import type { AccountInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { serverRules } from '../../../nats/api/serverRules';
+import type { ServerReport } from '../../../nats/cluster/serverReports';
 import type { LimitInReach, RecoveryPicture, SeenStream } from '../../../results/recoveryResults';
 import { formatBytes, joinNames } from '../../../util/text/format';
 import { findQuota } from '../../restore/checks/checkQuota';
@@ -33,25 +34,41 @@ export function explainLostBytes({ serverVersion }: RecoveryPicture): string {
  * Returns the storage limits that the account has nearly reached because of a lost server, or will once its copies are replaced.
  * Returns none if the account's information is unavailable.
  *
+ * @param reports The servers' reports on this account. Empty without a system account.
  * @throws BackupError `cancelled`
  */
 export async function findLimitsInReach(
   api: JetStreamApi,
   streams: readonly SeenStream[],
   { clustered, servers, allServers }: RecoveryPicture,
+  reports: readonly ServerReport[],
 ): Promise<LimitInReach[]> {
   const hasOfflineServer = servers.some(({ online }) => !online) || (!allServers && streams.some(isUnreachable));
   // Without a system account, a lost server is invisible once no stream has a replica on it.
   if (!clustered || (allServers && !hasOfflineServer && api.rules.removalReleasesUsage)) return [];
-  const account = await api.accountInfo().catch((error: unknown) => {
+  const info = await api.accountInfo().catch((error: unknown) => {
     if (!isBackupError(error) || isCancelled(error)) throw error;
   });
-  if (account === undefined) return [];
+  if (info === undefined) return [];
+  const account = withHighestUsage(info, reports);
   const minLostShare = hasOfflineServer ? minLostShares.withOfflineServer : minLostShares.otherwise;
   const replicaCounts = account.tiers === undefined ? [1] : [1, 2, 3, 4, 5];
   return (['file', 'memory'] as const).flatMap((storage) =>
     replicaCounts.flatMap((replicas) => checkLimit(api, account, streams, { storage, replicas, minLostShare }) ?? []),
   );
+}
+
+/**
+ * Returns an account with the highest usage that any server counts. The meta leader reports the account, and lacks a lost server's
+ * bytes if it has joined after the loss. A stream's leader rejects publishers by its own count. The servers report no usage by tier.
+ */
+function withHighestUsage(account: AccountInfo, reports: readonly ServerReport[]): AccountInfo {
+  const counts = [account, ...reports.flatMap(({ accounts }) => accounts)];
+  return {
+    ...account,
+    storage: Math.max(...counts.map(({ storage }) => storage)),
+    memory: Math.max(...counts.map(({ memory }) => memory)),
+  };
 }
 
 function checkLimit(
