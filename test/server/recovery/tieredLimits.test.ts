@@ -26,7 +26,7 @@ for (const version of natsServerVersions.slice(-2)) {
     const cleanUp = useCleanUp();
     const { run, runWithJson, folder } = useTool();
 
-    /** Fills SINGLE and LOG to the given shares of their tiers, backs them up, adds a spare server, and kills n3. */
+    /** Fills SINGLE and LOG to the given shares of their tiers, backs them up, kills n3, and adds a spare server. */
     async function loseServer(shares: Record<'SINGLE' | 'LOG', number>) {
       const operator = createOperatorSetup(buildTiers({ R1: limit, R3: limit }));
       const { creds } = operator.createUser('app');
@@ -45,9 +45,11 @@ for (const version of natsServerVersions.slice(-2)) {
       for (const [stream, share] of Object.entries(shares))
         for (let bytes = 0; bytes < share * limit; bytes += messageBytes) await eventually(() => publish(stream));
       await run(0, 'backup', ...prod);
+      await cluster.servers[2]?.stop();
+      // Only the meta leader reports the usage by tier. It must be elected before n4 joins, which lacks the usage of n3.
+      await request('STREAM.NAMES');
       await cluster.addServer('n4');
       await request('STREAM.CREATE.SPARE', { name: 'SPARE', placement: { tags: ['n4'] } });
-      await cluster.servers[2]?.stop();
 
       const setLimits = async (limits: Record<string, number>) => {
         for (const server of cluster.servers.filter((_, index) => index !== 2)) {
