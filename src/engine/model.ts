@@ -226,7 +226,10 @@ export interface ArchiveSummary {
   lastSeq: bigint;
   /** The last stored message, if it belongs to an atomic batch and does not commit it. A stale V1 index puts `lastSeq` after it. */
   openBatch?: BatchPlace & { seq: bigint };
-  /** Times of the oldest and newest records (RFC 3339). Present only for a V1 archive with at least one record. */
+  /**
+   * Times of the oldest and newest records (RFC 3339), which can belong to removed messages. Present only for a V1 archive with at
+   * least one record.
+   */
   firstTime?: string;
   lastTime?: string;
   /**

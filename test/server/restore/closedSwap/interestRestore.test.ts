@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setTimeout as delay } from 'node:timers/promises';
 import { AckPolicy, DeliverPolicy, RetentionPolicy } from 'nats';
 import type { BackupResult } from '../../../../src/engine';
 import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
@@ -11,6 +12,7 @@ import { eventually } from '../../../support/eventually';
 import { buildDeniedUserConfig } from '../../../support/servers/limitedAccounts';
 import { newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { watchRequests } from '../../../support/servers/watchRequests';
+import { consume } from '../../../support/streams/consumerClients';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 type Site = ReturnType<typeof useSwapSite>;
@@ -88,6 +90,22 @@ describe(`a plain restore of an interest stream on nats-server ${newestV1Version
     assert.match((await site.run(3, 'restore')).out, /AUDIT already exists/);
     await deleteStream(site.url(), 'AUDIT');
     await site.assertOpen();
+  });
+
+  it('is finished by the same command if its first block still has the records of removed messages @quick', async () => {
+    await site.createBacklog({ retention: RetentionPolicy.Interest }, { deliver_policy: DeliverPolicy.All });
+    // Times are compared in milliseconds.
+    await delay(2);
+    await withClient(site.url(), (nc) => nc.jetstream().publish('ORDERS.lost', 'last'));
+    await consume(site.url(), 'ORDERS', 'worker', backlog.length);
+    await eventually(async () => assert.equal((await site.readInfo()).state.messages, 1));
+    await site.tool.run(0, 'backup', ...site.target());
+    await deleteStream(site.url(), 'ORDERS');
+
+    await site.kill(['restore'], 'directly after the upload');
+    await site.run(0, 'restore');
+    await site.assertOpen();
+    assert.deepEqual(await drainConsumer(site.url(), 'ORDERS', 'worker'), ['last']);
   });
 
   it('prints the command that removes the fence after a kill that left the stream open', async () => {

@@ -17,12 +17,13 @@ export function holdsOnlyArchiveData(state: StreamState, upload: PlannedUpload):
   if (isUnusedStream({ config, state })) return true;
   if (state.lastSeq > summary.lastSeq && state.lastSeq > toStreamState(source.state).lastSeq) return false;
   if (state.messages === 0) return true;
-  const hasSameStart =
+  // The archive's oldest record can belong to a removed message, so its time is only a lower bound.
+  const startsInArchive =
     state.firstSeq === summary.firstSeq
-      ? summary.firstTime === undefined || parseTimeMs(state.firstTime) === parseTimeMs(summary.firstTime)
+      ? parseTimeMs(state.firstTime) >= parseTimeMs(summary.firstTime)
       : state.firstSeq > summary.firstSeq;
   return (
-    hasSameStart &&
+    startsInArchive &&
     state.messages <= summary.messages + (summary.uncounted ?? 0) &&
     parseTimeMs(state.lastTime) <= newestTimeOf(upload)
   );
