@@ -13,12 +13,13 @@ describe('the row of a set that was taken after a data loss', () => {
   async function readRow(outcome?: 'failed' | 'configurationOnly', fields: Partial<Manifest> = {}): Promise<unknown[]> {
     const verdict = { findings: [{ kind: 'lost', stream: 'GONE' }] };
     const manifest = { ...buildManifestContent(['A'], { A: outcome }), verdict, ...fields } as Manifest;
+    const summary = summarizeManifest(manifest);
     const set = {
       kind: 'set',
       path: '/backups/local/2026-11-23T12-00-00Z',
       time: startedAt.getTime(),
-      condition: { state: 'verified' },
-      summary: summarizeManifest(manifest),
+      condition: { state: 'verified', isIncomplete: summary.isIncomplete },
+      summary,
     } as ListedBackup;
     const [row] = await buildBackupRows({} as BackupSets, [set], { isGroup: true } as Row);
     return [row?.item().description, (row?.item().iconPath as ThemeIcon).id];

@@ -36,7 +36,8 @@ describe('a stream whose latest backup is encrypted, in a VS Code without keys',
 
   it('is backed up only after a confirmation, which offers to set up encryption', async () => {
     const question = /^Create an unencrypted backup\?.*Stream ORDERS has an encrypted backup/s;
-    const declined = prompts.run('backupStream', { context, stream: 'ORDERS' });
+    // The two commands differ, because a quick repetition counts as a double click.
+    const declined = prompts.run('backupAccount', { context });
     await prompts.answerDialog(question, 'Set Up Encryption…');
     await prompts.itemsIncluding('Create a new key…');
     prompts.escape();
