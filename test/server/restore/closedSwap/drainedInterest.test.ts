@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, DeliverPolicy, RetentionPolicy } from 'nats';
-import { drainConsumer } from '../../../support/application/checkAftermath';
+import { drainBacklog, drainConsumer } from '../../../support/application/checkAftermath';
 import { backlog, describeServers, useSwapSite } from '../../../support/application/useSwapSite';
 import { eventually } from '../../../support/eventually';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
@@ -48,11 +48,13 @@ for (const version of ['2.12.15', newestV1Version])
 
       const assertLeaderIsComplete = (name: string) =>
         eventually(async () => {
-          const { state } = await withClient(site.url(), (_, jsm) => jsm.streams.info(name));
+          const [{ state, cluster }, worker] = await withClient(site.url(), (_, jsm) =>
+            Promise.all([jsm.streams.info(name), jsm.consumers.info(name, 'worker')]),
+          );
           assert.deepEqual(
             [state.messages, state.last_seq],
             [backlog.length, 2 * backlog.length],
-            `${name} lacks messages`,
+            `${name} has other messages than the new ones: ${JSON.stringify({ state, cluster, worker })}`,
           );
         });
       const receive = async (name: string) => {
@@ -71,11 +73,12 @@ for (const version of ['2.12.15', newestV1Version])
       const names = [...drained, 'ORDERS'];
       await backUpStreams(names, drained);
       const { reached, ended } = site.start(['restore', '--replicas', '3'], (step) =>
-        step === 'before the replication' ? drainConsumer(site.url(), 'ORDERS', 'worker') : undefined,
+        step === 'before the replication' ? drainBacklog(site.url(), 'ORDERS', 'worker', backlog.length) : undefined,
       );
       const { code, out, log } = await ended;
       assert.equal(code, 0, out + log);
       assert.ok(reached.has('before the replication'), 'the stream was not scaled up');
+      assert.equal((await site.readInfo()).state.messages, 0, 'ORDERS was not drained');
       await assertCrashKeepsNewMessages(names);
     });
 
