@@ -170,7 +170,7 @@ eachCluster('backup and restore', (cluster, version) => {
     assert.match(result.streams[0]?.error?.message ?? 'the cluster accepted the stream', /10005/);
     assert.match(
       plan.streams[0]?.warnings.map(textOfWarning).join() ?? '',
-      /there is a server with tags nowhere.*10005/,
+      /there is a server with tags nowhere.*fails before any data is sent/,
     );
     const withoutPlacement = await runRestore(restoreRequest(settings(), set));
     assert.deepEqual(withoutPlacement.plan.streams[0]?.warnings.map(textOfWarning), []);
