@@ -67,6 +67,7 @@ export async function readCatalogSet(directory: string, manifest: Manifest): Pro
       consumers: options['consumers'] === false ? undefined : entry.consumers + entry.missingConsumers.length,
       isComplete: !isPartial(entry) && entry.notRestorable === undefined,
       wasVerified: folder === undefined || (entry.verified && isListed),
+      ...(entry.compared === 'notCompared' && { wasNotCompared: true }),
       ...(entry.salvage && buildLostSequencesField(entry.salvage)),
       ...(reference && { reference }),
       ...(increment && { parent: increment.parent }),

@@ -67,6 +67,8 @@ export interface RestorePoint {
   lostSequences?: SequenceRange[];
   /** Whether the archive was verified while it was written. */
   wasVerified: boolean;
+  /** Present if the archive could not be compared with the server. The restore point is still used. */
+  wasNotCompared?: true;
   /** The value with which an increment refers to this restore point. Absent if none can continue it. */
   reference?: ParentReference;
   /** The restore point that this one continues. Absent for a full backup. */

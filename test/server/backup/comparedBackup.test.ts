@@ -7,6 +7,7 @@ import { createEmptyStreamResult } from '../../../src/engine/jobs/backup/backupS
 import { compareWithServer } from '../../../src/engine/jobs/backup/snapshot/compareWithServer';
 import { createSafetyBackup } from '../../../src/engine/jobs/safety/createSafetyBackup';
 import { ServerWatch } from '../../../src/engine/jobs/server/serverWatch';
+import { listBackups } from '../../../src/engine/jobs/unattended/status/listBackups';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import type { StreamBackupResult } from '../../../src/engine/results/runResults';
 import { transferVerify } from '../../../src/engine/transfer/transferVerify';
@@ -80,7 +81,7 @@ describe('comparison of a backup with the server state', () => {
     });
   });
 
-  it('keeps the backup if the stream info cannot be requested afterward', async () => {
+  it('keeps the backup as an incomplete one if the stream info cannot be requested afterward @quick', async () => {
     await withNatsServer({ version, config }, async (server) => {
       await createBigStream(server.url, { name: 'BIG', megabytes: 1, credentials: { user: 'admin', pass: 'secret' } });
       const settings = { ...plainSettings(server.url), credentials: { user: 'lister', password: 'secret' } };
@@ -92,6 +93,11 @@ describe('comparison of a backup with the server state', () => {
       assert.match(stream.notComparedBecause ?? '', /no permission to publish to "\$JS.API.STREAM.INFO.BIG"/);
       assert.match(messages.join('\n'), /BIG was backed up and verified, but not compared with the server/);
       await assertManifestMatches(result.directory, stream);
+      const { sets, restorePoints = [] } = await listBackups(folder(), settings.context, ['BIG'], neverAborted);
+      assert.deepEqual(
+        [...sets, ...restorePoints].map(({ condition }) => condition),
+        ['incomplete', 'incomplete'],
+      );
     });
   });
 

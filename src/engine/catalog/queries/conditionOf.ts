@@ -9,7 +9,7 @@ export function conditionOf(catalog: Catalog, point: RestorePoint): BackupCondit
   if (catalog.isFuture(point.set)) return 'future';
   if (catalog.listArchivedSets(point).length > 0) return 'archived';
   if (!point.wasVerified) return 'unverified';
-  return point.isComplete && point.lostSequences === undefined ? 'good' : 'incomplete';
+  return point.isComplete && !point.wasNotCompared && point.lostSequences === undefined ? 'good' : 'incomplete';
 }
 
 /** Returns the worst condition of a set's restore points. A set that lacks a requested stream is at best incomplete. */

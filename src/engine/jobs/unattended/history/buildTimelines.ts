@@ -82,7 +82,8 @@ function describePointProblem(catalog: Catalog, point: RestorePoint): string | u
   const error = point.set.failures.get(point.stream);
   if (error !== undefined) return error.message;
   if (!point.isComplete) return 'It lacks subjects or consumers, or no server accepts its archive unchanged.';
-  return point.wasVerified ? undefined : 'It was not verified during the backup.';
+  if (!point.wasVerified) return 'It was not verified during the backup.';
+  return point.wasNotCompared && 'It was not compared with the server.';
 }
 
 async function* findResets(
