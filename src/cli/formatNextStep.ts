@@ -220,7 +220,13 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
     case 'removeServer':
       return {
         goal: `remove ${step.server} from the cluster`,
-        words: ['server', 'cluster', 'peer-remove', step.server, ...formatFlag('js-domain', step.domain)],
+        words: [
+          'server',
+          'cluster',
+          'peer-remove',
+          step.peerId ?? step.server,
+          ...formatFlag('js-domain', step.domain),
+        ],
         isNatsCli: true,
         needsSystemContext: true,
         contextPlaceholder: step.needsOtherContext && '<SYSTEM-CONTEXT WITHOUT A DOMAIN>',

@@ -46,9 +46,10 @@ type StepAction =
   | { kind: 'removePeer'; stream: string; server: string }
   /**
    * Removes a server from the cluster, and so from the streams of all accounts. `domain` selects the cluster.
-   * `needsOtherContext` means that the NATS CLI rejects the domain of the system context.
+   * `needsOtherContext` means that the NATS CLI rejects the domain of the system context. With `peerId`, the meta leader may
+   * not know the name.
    */
-  | { kind: 'removeServer'; server: string; domain?: string; needsOtherContext?: true }
+  | { kind: 'removeServer'; server: string; peerId?: string; domain?: string; needsOtherContext?: true }
   /** Makes the leader of a stream or of its consumer step down. `preferred` names the next leader. */
   | { kind: 'stepDown'; stream: string; consumer?: string; preferred?: string }
   /** Turns a store directory into a backup set. Without `source`, the user specifies the directory. */

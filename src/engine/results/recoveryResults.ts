@@ -566,6 +566,8 @@ export interface RecoveryServer {
   online: boolean;
   /** Time when the server was last seen, if known. */
   offlineSince?: string;
+  /** Present if some servers know this offline server only by that ID. */
+  peerId?: string;
   /** Name of the server's cluster. Absent if unknown. */
   cluster?: string;
   /** The server's tags. Absent if unknown. */

@@ -33,13 +33,12 @@ export async function removeStreamPeer(connection: ServerConnection, stream: str
  * @param connection A system account connection.
  * @throws BackupError as {@link sendChangeRequest}; `serverError` with 10044 if the server is not in the group
  */
-export async function removeServer(connection: ServerConnection, peer: string, isPeerId: boolean): Promise<void> {
-  const body = isPeerId ? { peer: '', peer_id: peer } : { peer };
+export async function removeServer(connection: ServerConnection, peer: string, peerId: string): Promise<void> {
   await sendChangeRequest(
     connection,
     ['SERVER', 'REMOVE'],
     `Removing peer ${peer} from the cluster`,
-    body,
+    { peer: '', peer_id: peerId },
     removalTimeoutMs,
   );
 }

@@ -77,6 +77,16 @@ describe('buildRemovalPlan', () => {
     return 'planned';
   };
 
+  it('lists the streams at risk of an account that knows the name of a server, if another knows only its ID', async () => {
+    const report = await buildReport(createTopology('n1 n2 BXScrY9i-'));
+    const billing = await buildReport({ ...createTopology('n1 n2 n3-'), context: 'billing' }, createStream('n1 n3-'));
+    const { peer, atStake } = plan(report, [], [billing]);
+    assert.deepEqual(
+      [peer, atStake.map(({ context, loses }) => [context, loses])],
+      ['BXScrY9i', [['billing', 'newest']]],
+    );
+  });
+
   it('lists the streams at risk in every visible account', async () => {
     const topology = { ...createTopology('n1 n2 n3-'), account: 'APP' };
     const createNamedStream = (name: string, peers: string) => ({ ...createStream(peers), name });

@@ -43,7 +43,7 @@ export function parsePeers(text: string): RecoveryPeer[] {
     .filter(Boolean)
     .map((word) => {
       const state = word.endsWith('-') ? 'offline' : word.endsWith('?') ? 'lagging' : 'current';
-      return { server: word.slice(0, 2), state };
+      return { server: word.replace(/[-?]$/, ''), state };
     });
 }
 

@@ -13,6 +13,12 @@ describe('the servers of a cluster in which a new server knows a lost one only b
     assert.deepEqual(listOffline(reportOf('n1', 'n1', 'n3'), reportOf('n4', 'n1', unnamed)), ['n3']);
   });
 
+  it('include it by name, with its ID, if the new server leads', () => {
+    const servers = new ServerStatusTracker([reportOf('n4', 'n4', unnamed), reportOf('n1', 'n4', 'n3')], 0).list();
+    const offline = servers.filter(({ online }) => !online);
+    assert.deepEqual(offline, [{ name: 'n3', online: false, peerId: 'BXScrY9i' }]);
+  });
+
   it('include that ID if no leader has reported', () => {
     assert.deepEqual(listOffline(reportOf('n4', undefined, unnamed)), ['BXScrY9i']);
   });

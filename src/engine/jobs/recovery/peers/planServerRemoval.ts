@@ -11,6 +11,7 @@ import { listLostConsumers } from '../risks/lostConsumers';
 import { isOffline, quorumOf } from '../risks/peerStates';
 import { planCliRemoval } from '../risks/planCliRemoval';
 import type { RecoveryRequest } from '../risks/recoveryRequest';
+import { findServerName } from '../risks/serverStatusTracker';
 import { readServerAccounts, type ServerAccounts } from './readServerAccounts';
 
 type AccountRequest = Omit<RecoveryRequest, 'systemSettings'>;
@@ -19,7 +20,7 @@ export interface ServerRemovalRequest extends AccountRequest {
   systemSettings: ConnectionSettings;
   /** Contexts of other accounts on the same servers, whose streams are checked too. */
   others?: readonly AccountRequest[];
-  /** Name of the server, or its ID if no server knows its name anymore. */
+  /** Name or peer ID of the server. */
   peer: string;
   /** Whether the server may be removed even if it is online. Default: false. */
   force?: boolean;
@@ -87,7 +88,7 @@ function assertMatchesConfirmedPlan(confirmed: ServerRemovalPlan, current: Serve
 }
 
 interface ServerRemoval {
-  /** Name of the server, or its ID if no server knows its name anymore. */
+  /** Name or peer ID of the server. */
   peer: string;
   /** Whether the server may be removed even if it is online. Default: false. */
   force?: boolean;
@@ -113,8 +114,9 @@ const omittedAccountsWarning =
 export function buildRemovalPlan(
   report: RecoveryReport,
   others: readonly RecoveryReport[],
-  { peer, force = false, accounts, mayOmitAccounts = false, serverIds }: ServerRemoval,
+  { peer: requested, force = false, accounts, mayOmitAccounts = false, serverIds }: ServerRemoval,
 ): ServerRemovalPlan {
+  const peer = findServerName(report, requested);
   const { size, peers } = requireMetaGroup(report, peer);
   const removed = peers.find(({ server }) => server === peer);
   if (removed === undefined) {
@@ -141,8 +143,11 @@ export function buildRemovalPlan(
     (stream) => stream.peers.length > 1 && stream.peers.some(({ server }) => server === peer),
   );
   const lacksReplacementServer = ({ conditions }: StreamRecovery) => conditions.freeServer.state === 'notMet';
-  const lostConsumers = [report, ...others].flatMap(({ context, streams }) =>
-    listLostConsumers(streams, peer).map((consumer) => ({ ...consumer, context })),
+  const lostConsumers = [report, ...others].flatMap((each) =>
+    listLostConsumers(each.streams, findServerName(each, peer)).map((consumer) => ({
+      ...consumer,
+      context: each.context,
+    })),
   );
   return {
     peer,
@@ -202,8 +207,10 @@ function requireMetaGroup(report: RecoveryReport, peer: string) {
 function findStreamsAtRisk(reports: readonly RecoveryReport[], peer: string): StreamAtStake[] {
   const found = new Map<string, StreamAtStake>();
   const backupTime = (stream?: StreamAtStake) => Date.parse(stream?.lastVerifiedBackup?.takenAt ?? '') || 0;
-  for (const { context, account, streams } of reports) {
-    for (const stream of streams.flatMap((each) => assessStreamRisk(context, each, peer) ?? [])) {
+  for (const report of reports) {
+    const { context, account, streams } = report;
+    const server = findServerName(report, peer);
+    for (const stream of streams.flatMap((each) => assessStreamRisk(context, each, server) ?? [])) {
       const key = JSON.stringify([account ?? { context }, stream.name]);
       const first = found.get(key);
       if (first === undefined) found.set(key, stream);

@@ -11,7 +11,7 @@ import { countOf } from '../../../util/text/format';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import type { ServerWatch } from '../../server/serverWatch';
 import { formatServerNames } from '../risks/peerStates';
-import { ServerStatusTracker } from '../risks/serverStatusTracker';
+import { isSameServer, ServerStatusTracker } from '../risks/serverStatusTracker';
 
 const pollIntervalMs = 1000;
 /**
@@ -128,7 +128,9 @@ function evaluateReplicas(name: string, info: StreamInfo | undefined, removed: s
   if (cluster === undefined) return { outcome: { name, outcome: 'current', replicas, current: replicas } };
   const servers = new ServerStatusTracker([], Date.now());
   servers.recordStream(info);
-  const peers = servers.peersOf(cluster).filter(({ server }) => server !== removed);
+  const peers = servers
+    .peersOf(cluster)
+    .filter(({ server }) => removed === undefined || !isSameServer(server, removed));
   const current = peers.filter(({ state }) => state === 'current').length;
   const reason = findWaitReason(peers, cluster);
   if (reason !== undefined) return { outcome: { name, outcome: 'waiting', replicas, current, why: reason } };

@@ -1,5 +1,6 @@
 import { BackupError, isBackupError } from '../../../errors';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
+import { shortHash } from '../../../nats/api/streamIdentity';
 import { removeServer as askToRemove } from '../../../nats/cluster/clusterRequests';
 import { readServers } from '../../../nats/cluster/readServerReports';
 import { isRecentlyActiveReplica } from '../../../nats/cluster/replicaHealth';
@@ -11,7 +12,7 @@ import { throwIfAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
 import type { OperationContext } from '../../run/operationContext';
 import { ServerWatch } from '../../server/serverWatch';
-import { serverNameOf } from '../risks/serverStatusTracker';
+import { isSameServer, serverNameOf } from '../risks/serverStatusTracker';
 import { pollReplicas } from './pollReplicas';
 import { withSystemConnection, type PairedSettings } from './withSystemConnection';
 
@@ -90,11 +91,13 @@ async function removeServerIfPlanHolds(request: RemoveServerRequest, signal: Abo
       const text = `${peer} was not removed because it is back online with its streams. Run the recovery assessment again.`;
       throw new BackupError('changedMeanwhile', text);
     }
-    const isKnownName = servers.flatMap(({ meta }) => meta?.replicas ?? []).some(({ name }) => name === peer);
-    const isPeerId = !isKnownName && !servers.some(({ name }) => name === peer);
+    // The meta leader may know only the ID, and can change before the request arrives.
+    const isPeerId = servers
+      .flatMap(({ meta }) => meta?.replicas ?? [])
+      .some((each) => each.name !== peer && serverNameOf(each) === peer);
     throwIfAborted(signal, `Removing ${peer}`);
     const sentAt = Date.now();
-    await askToRemove(connection, peer, isPeerId).catch(async (error: unknown) => {
+    await askToRemove(connection, peer, isPeerId ? peer : shortHash(peer)).catch(async (error: unknown) => {
       // The reply may have been lost, so check whether the meta group still includes the server.
       if (!isBackupError(error) || error.code !== 'timeout' || !(await isRemovedFromMetaGroup(connection, peer)))
         throw error;
@@ -109,13 +112,16 @@ async function removeServerIfPlanHolds(request: RemoveServerRequest, signal: Abo
  */
 export function isPeerOnline(servers: readonly ServerReport[], peer: string): boolean {
   const isInContactWithLeader = ({ name, meta }: ServerReport) =>
-    meta?.leader === name && meta.replicas.some((each) => serverNameOf(each) === peer && isRecentlyActiveReplica(each));
-  return servers.some((server) => server.name === peer || server.id === peer || isInContactWithLeader(server));
+    meta?.leader === name &&
+    meta.replicas.some((each) => isSameServer(serverNameOf(each), peer) && isRecentlyActiveReplica(each));
+  return servers.some(
+    (server) => isSameServer(server.name, peer) || server.id === peer || isInContactWithLeader(server),
+  );
 }
 
 /** Returns whether the meta group has a leader that no longer lists the server as a peer. */
 async function isRemovedFromMetaGroup(connection: ServerConnection, peer: string): Promise<boolean> {
   const servers = await readServers(connection).catch(() => []);
   const leader = servers.find(({ name, meta }) => meta?.leader === name);
-  return leader?.meta?.replicas.every((replica) => serverNameOf(replica) !== peer) ?? false;
+  return leader?.meta?.replicas.every((replica) => !isSameServer(serverNameOf(replica), peer)) ?? false;
 }

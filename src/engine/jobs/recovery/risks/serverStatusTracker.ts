@@ -1,7 +1,8 @@
 import type { ClusterInfo, ReplicaInfo, StreamInfo } from '../../../model';
+import { shortHash } from '../../../nats/api/streamIdentity';
 import { isRecentlyActiveReplica, isUnresponsiveReplica } from '../../../nats/cluster/replicaHealth';
 import type { ServerReport } from '../../../nats/cluster/serverReports';
-import type { RecoveryPeer, RecoveryServer } from '../../../results/recoveryResults';
+import type { RecoveryPeer, RecoveryPicture, RecoveryServer } from '../../../results/recoveryResults';
 
 const unknownServerNamePattern = /^Server name unknown at this time \(peerID: (\w+)\)$/;
 
@@ -13,12 +14,24 @@ export function serverNameOf({ name }: Pick<ReplicaInfo, 'name'>): string {
   return unknownServerNamePattern.exec(name)?.[1] ?? name;
 }
 
+/** Returns whether two names or peer IDs refer to one server. A peer ID is the hash of a name. */
+export function isSameServer(a: string, b: string): boolean {
+  return a === b || shortHash(a) === b || shortHash(b) === a;
+}
+
+/** Returns a report's name for a server. One account's streams can reveal the name, while another's report has only the ID. */
+export function findServerName({ servers }: RecoveryPicture, nameOrId: string): string {
+  return servers.find(({ name }) => isSameServer(name, nameOrId))?.name ?? nameOrId;
+}
+
 type ServerLocation = Pick<RecoveryServer, 'cluster' | 'tags'>;
 
 interface ServerObservation {
   online?: boolean;
   offline?: boolean;
   lastHeard?: number;
+  /** Present once any server has reported it instead of the name. */
+  peerId?: string;
 }
 
 /**
@@ -27,6 +40,8 @@ interface ServerObservation {
  */
 export class ServerStatusTracker {
   private readonly observations = new Map<string, ServerObservation>();
+  /** A server that has joined after another one was lost knows only that one's ID. */
+  private readonly namesById = new Map<string, string>();
   private readonly responding = new Map<string, ServerLocation>();
   private readonly reports: ReadonlyMap<string, ServerReport>;
 
@@ -40,14 +55,9 @@ export class ServerStatusTracker {
     private readonly at: number,
   ) {
     this.reports = new Map(reports.map((report) => [report.name, report]));
-    const hasLeaderReport = reports.some(({ name, meta }) => meta?.leader === name);
     for (const { name, meta } of reports) {
       this.markResponding(name);
-      // A new server knows a lost one only by its ID, which would count as a further server.
-      const isCounted = (each: ReplicaInfo) =>
-        !hasLeaderReport || meta?.leader === name || serverNameOf(each) === each.name;
-      if (meta !== undefined)
-        this.recordGroup({ ...meta, replicas: meta.replicas.filter(isCounted) }, meta.leader === name);
+      if (meta !== undefined) this.recordGroup(meta, meta.leader === name);
       // A server that was too busy to send its report in time is still in contact with the meta leader.
       const activePeers = meta?.leader === name ? meta.replicas.filter(isRecentlyActiveReplica) : [];
       for (const peer of activePeers) this.markResponding(peer.name);
@@ -72,7 +82,7 @@ export class ServerStatusTracker {
     this.recordGroup(cluster, cluster.leader !== undefined);
     if (!hasWaitedForElection || cluster.leader !== undefined) return;
     for (const replica of cluster.replicas)
-      if (!replica.current) this.recordObservation(serverNameOf(replica), { offline: true });
+      if (!replica.current) this.recordObservation(this.nameOf(replica), { offline: true });
   }
 
   isOnline(name: string): boolean {
@@ -86,7 +96,7 @@ export class ServerStatusTracker {
   /** Returns the replicas of a group, leader first. */
   peersOf({ leader, replicas }: ClusterInfo): RecoveryPeer[] {
     const peers = replicas.map((replica): RecoveryPeer => {
-      const server = serverNameOf(replica);
+      const server = this.nameOf(replica);
       if (!this.isOnline(server)) return { server, state: 'offline', ...this.offlineSince(server) };
       if (replica.current) return { server, state: 'current' };
       const silent = leader !== undefined && isUnresponsiveReplica(replica) ? { silent: true as const } : {};
@@ -102,8 +112,9 @@ export class ServerStatusTracker {
     return names.map((name) => {
       const report = this.reports.get(name);
       const online = this.isOnline(name);
-      if (report === undefined)
-        return { name, online, ...(online ? this.responding.get(name) : this.offlineSince(name)) };
+      const { peerId = name } = this.observations.get(name) ?? {};
+      if (!online) return { name, online, ...this.offlineSince(name), ...(peerId !== name && { peerId }) };
+      if (report === undefined) return { name, online, ...this.responding.get(name) };
       const { version, cluster, tags, storage, memory, uniqueTag, haAssets } = report;
       const placement = { tags, storage, memory, haAssets, ...(uniqueTag !== undefined && { uniqueTag }) };
       return { name, online, version, ...(cluster === undefined ? {} : { cluster }), ...placement };
@@ -117,20 +128,37 @@ export class ServerStatusTracker {
       const inactiveNanos = Number(replica.active);
       const isUnresponsive = isReportedByLeader && isUnresponsiveReplica(replica);
       const isResponsive = isReportedByLeader && replica.current && !isUnresponsive;
-      this.recordObservation(serverNameOf(replica), {
+      const server = serverNameOf(replica);
+      this.recordObservation(this.nameOf(replica), {
+        ...(server !== replica.name && { peerId: server }),
         ...(replica.offline || isUnresponsive ? { offline: true } : isResponsive ? { online: true } : {}),
         ...(isReportedByLeader && inactiveNanos > 0 ? { lastHeard: this.at - inactiveNanos / 1e6 } : {}),
       });
     }
   }
 
-  private recordObservation(name: string, { online, offline, lastHeard }: ServerObservation): void {
-    const known = this.observations.get(name) ?? {};
+  private nameOf(replica: ReplicaInfo): string {
+    const server = serverNameOf(replica);
+    return this.namesById.get(server) ?? server;
+  }
+
+  /** Registers a new name, and removes and returns the observation that was recorded under its ID. */
+  private registerName(name: string): ServerObservation {
+    const id = shortHash(name);
+    const observation = this.observations.get(id) ?? {};
+    this.observations.delete(id);
+    this.namesById.set(id, name);
+    return observation;
+  }
+
+  private recordObservation(name: string, { online, offline, lastHeard, peerId }: ServerObservation): void {
+    const known = this.observations.get(name) ?? this.registerName(name);
     const last = Math.max(known.lastHeard ?? 0, lastHeard ?? 0);
     this.observations.set(name, {
       ...known,
       ...(online && { online }),
       ...(offline && { offline }),
+      ...(peerId !== undefined && { peerId }),
       ...(last > 0 && { lastHeard: last }),
     });
   }

@@ -85,7 +85,14 @@ export function toNextSteps(command: RunbookCommand, report: RecoveryReport): Ne
 
 function createServerRemovalStep(server: string, report: RecoveryReport): NextStep {
   const { domain, needsOtherContext } = planCliRemoval(report);
-  return { kind: 'removeServer', server, ...(domain && { domain }), ...(needsOtherContext && { needsOtherContext }) };
+  const { peerId } = report.servers.find(({ name }) => name === server) ?? {};
+  return {
+    kind: 'removeServer',
+    server,
+    ...(peerId && { peerId }),
+    ...(domain && { domain }),
+    ...(needsOtherContext && { needsOtherContext }),
+  };
 }
 
 function findRepairs(names: readonly string[], { streams, onlyInBackups = [] }: RecoveryReport): StreamRepair[] {
