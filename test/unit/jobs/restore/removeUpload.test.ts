@@ -50,6 +50,11 @@ describe('the leftover of an upload that replies late', () => {
     assert.equal(await removeLateLeftover({ first: 1, last: 31 }), false);
   });
 
+  it('is kept if its first message is another one, even if the clock of its server is behind', async () => {
+    const state = { first_ts: archived['last_ts'], last_ts: archived['last_ts'] };
+    assert.equal(await removeLateLeftover({ first: 1, last: 3, state }), false);
+  });
+
   it('is kept if it exists but its state cannot be read', async () => {
     assert.equal(await removeLateLeftover('silent'), false);
   });

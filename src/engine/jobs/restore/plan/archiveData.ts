@@ -17,11 +17,12 @@ export function holdsOnlyArchiveData(state: StreamState, upload: PlannedUpload):
   if (isUnusedStream({ config, state })) return true;
   if (state.lastSeq > summary.lastSeq && state.lastSeq > toStreamState(source.state).lastSeq) return false;
   if (state.messages === 0) return true;
-  // The archive's oldest record can belong to a removed message, so its time is only a lower bound.
-  const startsInArchive =
-    state.firstSeq === summary.firstSeq
-      ? parseTimeMs(state.firstTime) >= parseTimeMs(summary.firstTime)
-      : state.firstSeq > summary.firstSeq;
+  // After sequence 1, the archive's oldest record can belong to a removed message, so its time is only a lower bound.
+  const firstTime = parseTimeMs(state.firstTime);
+  const oldestTime = parseTimeMs(summary.firstTime);
+  const isOldestFirst = summary.firstSeq === 1n && summary.firstTime !== undefined;
+  const hasSameStart = isOldestFirst ? firstTime === oldestTime : firstTime >= oldestTime;
+  const startsInArchive = state.firstSeq === summary.firstSeq ? hasSameStart : state.firstSeq > summary.firstSeq;
   return (
     startsInArchive &&
     state.messages <= summary.messages + (summary.uncounted ?? 0) &&
