@@ -21,6 +21,7 @@ export interface FakeStream {
   config?: JsonObject;
   state?: JsonObject;
   isPartial?: boolean;
+  wasNotCompared?: boolean;
 }
 
 export interface SetOptions {
@@ -110,6 +111,7 @@ export async function writeSet(
       takenAt: started,
       consumers: consumers ? 1 : 0,
       ...(stream.isPartial && { error: { code: 'timeout' as const, message: 'A consumer did not answer.' } }),
+      ...(stream.wasNotCompared && { compared: 'notCompared' as const }),
       ...(!isOldFormat && { sample: { ...encodeSample(config, state), ...created } }),
     });
   }

@@ -150,15 +150,16 @@ describe('HistoryReader', () => {
       assert.deepEqual([history.status, listStates(history)], ['ok', ['good', 'accepted reset', 'good']]);
     });
 
-    it('lists an incomplete run once, although it has a set and a record', async () => {
-      await writeSet(temp(), daysAgo(1), { A: { ...A, isPartial: true } });
-      await recordRun(temp(), daysAgo(1) + 20, 3, 'The backup is incomplete.');
-      const { events } = await read();
-      assert.deepEqual(
-        events.map((event) => event.kind === 'set' && event.problems),
-        [['The backup is incomplete.']],
-      );
-    });
+    for (const cause of ['isPartial', 'wasNotCompared'])
+      it(`lists a run with a stream that ${cause === 'isPartial' ? 'is partial' : 'was not compared'} once, although it has a set and a record`, async () => {
+        await writeSet(temp(), daysAgo(1), { A: { ...A, [cause]: true } });
+        await recordRun(temp(), daysAgo(1) + 20, 3, 'The backup is incomplete.');
+        const { events } = await read();
+        assert.deepEqual(
+          events.map((event) => event.kind === 'set' && event.problems),
+          [['The backup is incomplete.']],
+        );
+      });
 
     it('keeps the last 50 failures of a job after it succeeds', async () => {
       for (let run = 0; run < 52; run++) await recordRun(temp(), daysAgo(60 - run), 1, `Failure ${run}`);

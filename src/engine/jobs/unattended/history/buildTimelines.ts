@@ -132,7 +132,11 @@ export async function listRunEvents(location: LocationHistory, straySets: Readon
     await mapYielding(catalog.input.sets, (set) => [set, toSetEvent(catalog, set, straySets)] as const),
   );
   const events: HistoryRun[] = [...eventsBySet.values(), ...unreadableSets.map(toUnreadableEvent)];
-  const incompleteSets = new Set(catalog.regularSets.filter((set) => set.failures.size > 0 || set.mayLackStreams));
+  const incompleteSets = new Set(
+    catalog.regularSets.filter(
+      (set) => set.failures.size > 0 || set.mayLackStreams || set.points.some(({ wasNotCompared }) => wasNotCompared),
+    ),
+  );
   for (const [ended, group] of Map.groupBy(
     failures.toSorted((a, b) => a.ended - b.ended),
     (each) => each.ended,
