@@ -43,6 +43,17 @@ for (const version of natsServerVersions.slice(-2)) {
       await eventually(async () => assert.deepEqual(await listServers(), ['n1', 'n2', 'n4']));
     });
 
+    it('is removed under its ID if a server that knows its name has become the leader since the plan', async () => {
+      const { accounts } = site.cluster;
+      const plan = { ...(await accounts.planRemoval('n3')), peer: shortHash('n3') };
+      await site.cluster.moveMetaLeaderTo('n1');
+      await removeServer(
+        { settings: accounts.settings, systemSettings: accounts.systemSettings, plan },
+        createContext(),
+      );
+      await eventually(async () => assert.deepEqual(await listServers(), ['n1', 'n2', 'n4']));
+    });
+
     it('is listed once, and removed by the printed command', async () => {
       assert.deepEqual(await listServers(), ['n1', 'n2', 'n3', 'n4']);
       for (const line of findStep(await site.readSteps(), /Remove n3 from the cluster/).commands)

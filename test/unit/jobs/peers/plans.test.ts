@@ -12,7 +12,7 @@ const buildReport = async (topology: RecoveryPicture, ...streams: SeenStream[]):
 });
 
 describe('planStreamRemoval', () => {
-  const plan = async (seen: SeenStream, topology: RecoveryPicture, more: { force?: boolean } = {}) => {
+  const plan = async (seen: SeenStream, topology: RecoveryPicture, more: { force?: boolean; peer?: string } = {}) => {
     const [planned] = planStreamRemoval(await buildReport(topology, seen), { streams: ['S'], peer: 'n3', ...more });
     assert.ok(planned);
     return planned.error?.message ?? (planned.cautions.join(' ') || 'yes');
@@ -31,6 +31,10 @@ describe('planStreamRemoval', () => {
       /a replacement replica would start empty. Start that server, or restore/,
     );
     assert.match(await plan(createStream('n1 n2'), fourServerCluster), /its replicas are on n1 and n2/);
+  });
+
+  it('accepts the ID of a peer', async () => {
+    assert.equal(await plan(createStream('n1 n2 n3-'), createTopology('n1 n2 n3- n4'), { peer: 'BXScrY9i' }), 'yes');
   });
 
   it('requires force if the peer is online, or if a server before 2.15 might have no replacement for the replica', async () => {

@@ -72,6 +72,21 @@ describe('the records of a recovery', () => {
     assert.deepEqual((await assess('n1 n2 n3-', 'unchecked')).lost, [at41]);
   });
 
+  it('recognize the lost server by its name and by its peer ID', async () => {
+    const assessById = () => assess('n1 n2 BXScrY9i-', 'silent', { lostConsumers: [at41] });
+    for (const step of [assessById, loseServer, assessById]) assert.equal((await step()).reset, undefined);
+    assert.equal((await assess('n1 n2 n3', createConsumer(40))).reset, undefined);
+    assert.equal((await assess('n1 n2 n4', createConsumer(0))).reset, undefined);
+  });
+
+  it('do not report a server as removed if only its peer ID is known later', async () => {
+    mkdirSync(temp('prod'));
+    await follow(await assess('n1 n2 n3-', 'deleted'));
+    const steps = await follow(await assess('n1 n2 BXScrY9i-', 'deleted'));
+    assert.match(steps.find((step) => step.includes('removeServer')) ?? '', /removeServer BXScrY9i\b/);
+    assert.doesNotMatch(steps.join(), /\+n3/);
+  });
+
   it('follow a running consumer forward, but not back', async () => {
     const at51 = { name: 'billing', until: '50', nextSeq: '51' };
     for (const consumer of [at41, at51]) await loseServer(consumer);

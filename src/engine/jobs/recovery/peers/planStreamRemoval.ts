@@ -5,6 +5,7 @@ import { optionName } from '../../../util/userTerms';
 import { warnOfLimit } from '../risks/limitsInReach';
 import { listLostConsumers, warnOfLostConsumers } from '../risks/lostConsumers';
 import { formatServerNames, isOffline, needsHealing } from '../risks/peerStates';
+import { findServerName } from '../risks/serverStatusTracker';
 
 /** The planned removal of a peer from one stream, or the error that prevents it. */
 export interface StreamRemoval {
@@ -26,8 +27,9 @@ export interface StreamRemoval {
  */
 export function planStreamRemoval(
   report: RecoveryReport,
-  { streams, peer, force = false }: { streams: readonly string[]; peer: string; force?: boolean },
+  { streams, peer: requested, force = false }: { streams: readonly string[]; peer: string; force?: boolean },
 ): StreamRemoval[] {
+  const peer = findServerName(report, requested);
   const streamsByName = new Map(report.streams.map((stream) => [stream.name, stream]));
   return streams.map((name) => {
     const stream = streamsByName.get(name);

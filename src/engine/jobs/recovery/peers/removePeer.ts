@@ -9,7 +9,7 @@ import type { RemovePeerResult, ReplicaOutcome } from '../../../results/peerResu
 import type { OperationContext } from '../../run/operationContext';
 import { ServerWatch } from '../../server/serverWatch';
 import { queryReplica } from '../risks/discoverStreams';
-import { serverNameOf } from '../risks/serverStatusTracker';
+import { isSameServer } from '../risks/serverStatusTracker';
 import type { StreamRemoval } from './planStreamRemoval';
 import { pollReplicas } from './pollReplicas';
 
@@ -93,11 +93,8 @@ async function assertRemovalMatchesPlan(api: JetStreamApi, planned: StreamRemova
   const { leader, replicas = [] } = info.cluster ?? {};
   // Only a leader knows whether the other replicas are online.
   if (leader === undefined) return;
-  if (
-    leader !== peer &&
-    !replicas.some((replica) => serverNameOf(replica) === peer && isRecentlyActiveReplica(replica))
-  )
-    return;
+  const online = [leader, ...replicas.filter(isRecentlyActiveReplica).map(({ name }) => name)];
+  if (!online.some((name) => isSameServer(name, peer))) return;
   const text = `${peer} is back online and was not removed from stream ${stream}. Run the recovery assessment again.`;
   throw new BackupError('changedMeanwhile', text);
 }

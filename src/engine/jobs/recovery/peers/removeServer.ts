@@ -12,7 +12,7 @@ import { throwIfAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
 import type { OperationContext } from '../../run/operationContext';
 import { ServerWatch } from '../../server/serverWatch';
-import { isSameServer, serverNameOf } from '../risks/serverStatusTracker';
+import { isSameServer, peerIdOf, serverNameOf } from '../risks/serverStatusTracker';
 import { pollReplicas } from './pollReplicas';
 import { withSystemConnection, type PairedSettings } from './withSystemConnection';
 
@@ -92,9 +92,7 @@ async function removeServerIfPlanHolds(request: RemoveServerRequest, signal: Abo
       throw new BackupError('changedMeanwhile', text);
     }
     // The meta leader may know only the ID, and can change before the request arrives.
-    const isPeerId = servers
-      .flatMap(({ meta }) => meta?.replicas ?? [])
-      .some((each) => each.name !== peer && serverNameOf(each) === peer);
+    const isPeerId = servers.flatMap(({ meta }) => meta?.replicas ?? []).some((each) => peerIdOf(each) === peer);
     throwIfAborted(signal, `Removing ${peer}`);
     const sentAt = Date.now();
     await askToRemove(connection, peer, isPeerId ? peer : shortHash(peer)).catch(async (error: unknown) => {

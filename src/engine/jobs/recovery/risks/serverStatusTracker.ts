@@ -14,6 +14,10 @@ export function serverNameOf({ name }: Pick<ReplicaInfo, 'name'>): string {
   return unknownServerNamePattern.exec(name)?.[1] ?? name;
 }
 
+export function peerIdOf({ name }: Pick<ReplicaInfo, 'name'>): string {
+  return unknownServerNamePattern.exec(name)?.[1] ?? shortHash(name);
+}
+
 /** Returns whether two names or peer IDs refer to one server. A peer ID is the hash of a name. */
 export function isSameServer(a: string, b: string): boolean {
   return a === b || shortHash(a) === b || shortHash(b) === a;
@@ -85,7 +89,8 @@ export class ServerStatusTracker {
       if (!replica.current) this.recordObservation(this.nameOf(replica), { offline: true });
   }
 
-  isOnline(name: string): boolean {
+  isOnline(nameOrId: string): boolean {
+    const name = this.namesById.get(nameOrId) ?? nameOrId;
     // With reports, all servers were queried and given time to respond.
     if (this.reports.size > 0) return this.responding.has(name);
     const { online = false, offline = false } = this.observations.get(name) ?? {};

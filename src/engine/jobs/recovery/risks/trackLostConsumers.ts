@@ -21,6 +21,7 @@ import { hasResettablePolicy } from '../../server/consumerPositioning';
 import { consumerLabelOf } from './lostConsumers';
 import { isOffline } from './peerStates';
 import type { RecoveryRequest } from './recoveryRequest';
+import { isSameServer } from './serverStatusTracker';
 
 /** The backup locations that keep the records of a context. New records go to the first one that accepts them. */
 export interface RecordLocations {
@@ -227,13 +228,13 @@ function toLostConsumer({ stream, name, nextSeq, set }: ConsumerRecord, catalog:
 function awaitsRemoval({ servers }: ConsumerRecord, { stream: { peers }, picture }: StreamObservation): boolean {
   const members = picture.quorumOfMeta?.held ? picture.quorumOfMeta.peers : undefined;
   const isPeer = (name: string) =>
-    [peers, members ?? peers].every((list) => list.some(({ server }) => server === name));
-  const isAnyOffline = peers.some((peer) => isOffline(peer) && servers.includes(peer.server));
+    [peers, members ?? peers].every((list) => list.some(({ server }) => isSameServer(server, name)));
+  const isAnyOffline = peers.some((peer) => isOffline(peer) && servers.some((name) => isSameServer(peer.server, name)));
   return peers.length === 0 || (servers.every(isPeer) && isAnyOffline);
 }
 
 function haveServersReturned({ servers }: ConsumerRecord, { peers }: SeenStream): boolean {
-  return servers.every((server) => peers.some((peer) => peer.server === server && !isOffline(peer)));
+  return servers.every((server) => peers.some((peer) => isSameServer(peer.server, server) && !isOffline(peer)));
 }
 
 function currentSeqOf(consumer: ConsumerInfo): bigint {

@@ -7,6 +7,7 @@ import { clientRestartAdvice } from '../../server/clientRestart';
 import { describeConsumersAhead } from '../../server/consumersAhead';
 import { describeLimitsInReach, explainLostBytes, limitLabelOf } from '../risks/limitsInReach';
 import { isOffline } from '../risks/peerStates';
+import { findServerName, isSameServer } from '../risks/serverStatusTracker';
 import { restorePositionsRule, stopConsumersRule } from './lostConsumerSteps';
 import {
   compareConfigurationRule,
@@ -173,7 +174,10 @@ export async function buildRunbook(report: RecoveryReport, before?: Pick<Runbook
   for (const rule of rules) {
     await yielder.yieldIfDue();
     const open = rule.findAffected(runbookState);
-    const allNames = [...new Set([...listEarlierNames(memory, rule.kind), ...open])];
+    const earlier = listEarlierNames(memory, rule.kind);
+    // A server that is now known only by its ID, or by its name again, was not removed.
+    const current = rule.kind === 'removeServer' ? earlier.map((name) => findServerName(report, name)) : earlier;
+    const allNames = [...new Set([...current, ...open])];
     named.set(rule.kind, allNames);
     await yielder.yieldIfDue();
     const step = buildStep(rule, open, allNames, runbookState);
@@ -254,7 +258,9 @@ function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): Runbo
     deadServers,
     unseenServers: report.allServers
       ? []
-      : listEarlierNames(memory, 'removeServer').filter((name) => !servers.some((each) => each.name === name)),
+      : listEarlierNames(memory, 'removeServer').filter(
+          (name) => !servers.some((each) => isSameServer(each.name, name)),
+        ),
     // A rescue lasts only a few minutes, in which the dead servers must be removed.
     serversToReplace: hasMetaQuorum && !meta?.isRescued ? deadServers.filter(hasStrandedReplica) : [],
     needsOldNames: stranded.some(({ conditions }) => conditions.quorum.state === 'notMet'),
