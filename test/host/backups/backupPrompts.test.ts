@@ -55,15 +55,16 @@ describe('the prompts of a backup', () => {
     const hold = (bytes: Buffer) => {
       if (second !== undefined || !bytes.includes('STREAM.SNAPSHOT')) return undefined;
       const later = delay(afterDoubleClickMs);
-      second = later.then(() => prompts.run('backupAccount', { context: 'west' }));
+      second = later.then(() => prompts.run('backupAccount', { context: 'east' }));
       return later.then(() => delay(afterDoubleClickMs));
     };
     const relay = cleanUp(await startRelay({ target: new URL(server.url).host, hold }), (each) => each.cut());
-    writeContext('west', { url: relay.url });
+    // The previous test's backup of west can be less than a double click ago.
+    writeContext('east', { url: relay.url });
     await commands.executeCommand('jetstream.refresh', {});
-    await prompts.run('backupAccount', { context: 'west' });
+    await prompts.run('backupAccount', { context: 'east' });
     await second;
-    assert.equal(readdirSync(join(backups, 'west')).filter((name) => /^\d/.test(name)).length, 2);
+    assert.equal(readdirSync(join(backups, 'east')).filter((name) => /^\d/.test(name)).length, 2);
   });
 
   it('offer a folder that was added as a location, but not a backup that was added', async () => {
