@@ -139,7 +139,9 @@ describe('copy latest', () => {
   it('fails if another set has the name of an extra set in the target @quick', async () => {
     const orders = await site.backUp('--stream', 'ORDERS');
     cpSync(await site.backUp('--stream', 'EVENTS'), copyOf(orders), { recursive: true, preserveTimestamps: true });
-    assert.match(await site.run(1, ...copy), /is not an intact copy of the set/);
+    const output = await site.run(1, ...copy);
+    assert.match(output, /already exists, and is another backup with the same name/);
+    assert.doesNotMatch(output, /delete that folder/);
   });
 
   it('reads the copy of an extra set whose large archive has been modified', async () => {

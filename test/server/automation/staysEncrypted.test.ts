@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { readdirSync, writeFileSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { BackupResult } from '../../../src/engine';
 import { generateKey } from '../../../src/engine/jobs/safety/keys';
 import { useCleanUp } from '../../support/disk/cleanUp';
@@ -195,6 +196,8 @@ describe('a stream whose latest backup is encrypted', () => {
 
   it('does not prevent a copy of an unencrypted set into its location', async () => {
     await backUp(...where, ...encrypt);
+    // Sets that start in the same second have the same name.
+    await delay(1000);
     await run(0, 'copy', await backUp('--directory', 'other', '--name', 'prod'), 'backups');
   });
 });

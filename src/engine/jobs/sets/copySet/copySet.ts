@@ -235,20 +235,23 @@ async function assertIntactCopy({ source, sourceLocation, directory, files, sign
   const difference = differences.find(({ problem }) => problem.code !== 'archived') ?? differences[0];
   if (difference === undefined) return;
   if (difference.problem.code === 'archived') throw difference.problem;
-  const cause = (await isStandaloneCopy(directory, source))
-    ? 'as a standalone copy of the set, which has other files.'
-    : `but is not an intact copy of the set. ${difference.problem.message}`;
-  const text = `${directory} already exists, ${cause} Move or delete that folder, then copy again.`;
+  const text = `${directory} already exists, ${await explainExistingSet(directory, source, difference.problem.message)}`;
   throw new BackupError('fileAccess', text, { cause: difference.problem });
 }
 
-/** Returns whether a folder holds the source's backup in the form that `copyStandaloneSet` writes. */
-async function isStandaloneCopy(directory: string, source: string): Promise<boolean> {
+/** Returns why a folder differs from the source's set, and what to do. The text continues "already exists,". */
+async function explainExistingSet(directory: string, source: string, difference: string): Promise<string> {
   const [copy, original] = await Promise.all(
     [directory, source].map((set) => readManifest(set).catch(ignoreUnreadable)),
   );
-  if (copy === undefined || original === undefined) return false;
-  return copy.started === original.started && manifestVersionOf(copy) === 1 && manifestVersionOf(original) > 1;
+  // Backups into different locations get the same name if they start in the same second.
+  if (copy && original && copy.started !== original.started)
+    return `and is another backup with the same name, which started at ${copy.started}. Copy the set to another location.`;
+  const cause =
+    copy && original && manifestVersionOf(copy) === 1 && manifestVersionOf(original) > 1
+      ? 'as a standalone copy of the set, which has other files.'
+      : `but is not an intact copy of the set. ${difference}`;
+  return `${cause} Move or delete that folder, then copy again.`;
 }
 
 /**
