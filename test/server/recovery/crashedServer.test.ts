@@ -163,6 +163,8 @@ for (const version of natsServerVersions.slice(-2)) {
       const count = await accounts.readMessageCount('SINGLE');
       await run(0, 'backup', ...prod);
       await site.addServer();
+      // A plan reads the usage from the meta leader, and n4 may not have received that of n3.
+      await site.cluster.moveMetaLeaderTo('n1');
       await site.cluster.server('n3').stop();
 
       const steps = await site.readSteps();

@@ -70,7 +70,8 @@ export class AccountCluster {
       const config = { name, subjects: [name], ...overrides };
       await jsm.streams.add({ ...config, num_replicas: 1, placement: { cluster: '', tags: [servers[0] ?? ''] } });
       const noPlacement: object = { placement: undefined };
-      await jsm.streams.update(name, { ...config, num_replicas: 1, ...noPlacement });
+      // On 2.9, a stream can be reported as not found directly after its creation.
+      await eventually(() => jsm.streams.update(name, { ...config, num_replicas: 1, ...noPlacement }));
       for (let id = 1; id <= messagesPerStream; id += 1) {
         // Retry, because the subject interest of a stream on another server takes a moment to reach the connected
         // server.

@@ -3,6 +3,7 @@ import { RetentionPolicy } from 'nats';
 import { describeServers } from '../../../support/application/useSwapSite';
 import { isUpload, limitAccount, saved, useWaveSite } from '../../../support/application/useWaveSite';
 import { numbered } from '../../../support/engine/useMergeSite';
+import { eventually } from '../../../support/eventually';
 import { newestV1Version, newestVersion } from '../../../support/servers/tools';
 
 const restore = ['restore'];
@@ -71,6 +72,9 @@ describe('the restore of interest streams among ordinary ones', () => {
 
       it('gives each one all its replicas', async () => {
         await site.loseAll(alternating);
+        // Before 2.15, the deleted streams count until each server's next report.
+        await eventually(() => site.jsm().streams.add({ name: 'PROBE', num_replicas: 3 }));
+        await site.jsm().streams.delete('PROBE');
         const [first = ''] = listUploads(await site.repair(0, undefined, restore));
         assert.match(first, version === newestVersion ? /S[24]/ : /S[13]/);
         await site.assertStreams(() => saved);
