@@ -23,4 +23,6 @@ export const intendedDifferences: readonly IntendedDifference[] = [
     title: /, (restore|repair), (the documented role|that role|a leaf node|just enough).*, running publishers/,
     fault: /^The command( after the kill)? fails at first$/,
   },
+  // A copy exits with 3 if the only backup of the other job's stream is archived, and so cannot be copied.
+  { releases: ['0.10.0'], title: /two jobs, .*an archived first set/, fault: /^copy now fails$/ },
 ];
