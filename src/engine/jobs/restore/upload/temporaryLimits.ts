@@ -21,7 +21,7 @@ import { returnToInterest } from './returnToInterest';
 import { listLimitsToSweep, sweepCopies } from './sweepCopies';
 import { noShortfall } from './withShortfall';
 
-/** Time in which a cluster assigns the consumers of an archive, which it starts to do after its reply. */
+/** Time in which a cluster assigns the next consumer of an archive, which it starts to do after its reply. */
 const consumerAssignmentTimeoutMs = 10_000;
 
 /**
@@ -130,10 +130,15 @@ export class TemporaryLimits {
 
 /** @throws BackupError `restoredDiffers` if interest retention would remove the messages of a consumer that is missing. */
 async function assertConsumersExist(api: JetStreamApi, upload: PlannedUpload, signal: AbortSignal): Promise<void> {
-  const deadline = performance.now() + (api.clustered ? consumerAssignmentTimeoutMs : 0);
+  let fewest = Infinity;
+  let lastProgressTime = 0;
   const missing = await poll(() => listMissingConsumers(api, upload, signal), {
     delayMs: groupPollIntervalMs,
-    isDone: ({ length }) => length === 0 || performance.now() > deadline,
+    isDone: ({ length }) => {
+      if (length < fewest) lastProgressTime = performance.now();
+      fewest = Math.min(fewest, length);
+      return length === 0 || !api.clustered || performance.now() > lastProgressTime + consumerAssignmentTimeoutMs;
+    },
   });
   if (missing.length === 0) return;
   const text = `Restore these consumers first, because interest retention would delete their messages: ${joinFirstNames(missing, 10)}.`;
