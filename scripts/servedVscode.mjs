@@ -9,7 +9,7 @@ import { pathToFileURL } from 'node:url';
 import { format, parseArgs } from 'node:util';
 import { messageOf } from './tools/say.mjs';
 import { getVscodeServer } from './tools/vscodeServer.mjs';
-import { openPage, startBrowser } from './vscode/browser.mjs';
+import { openBrowserPage } from './vscode/browser.mjs';
 import { logFile } from './vscode/logFile.mjs';
 import { startVscodeServer } from './vscode/server.mjs';
 
@@ -49,10 +49,10 @@ async function runTestsInPage() {
     extensionsDir: requireOption('extensions-dir'),
     trust: values['disable-workspace-trust'] === true,
     testDriver: true,
+    isMinimal: true,
   });
-  const browser = await startBrowser();
+  const page = await openBrowserPage();
   try {
-    const page = await openPage(browser);
     const exit = new Promise((resolve) => void page.exposeFunction('codeAutomationExit', resolve));
     const crash = new Promise((resolve) => page.once('crash', () => resolve(1)));
     await page.exposeFunction('codeAutomationLog', forwardLogMessage);
@@ -66,7 +66,7 @@ async function runTestsInPage() {
     await page.goto(address, { timeout: 0 });
     return Number(await Promise.race([exit, crash]));
   } finally {
-    await browser.close();
+    await page.context().close();
     await server.stop();
     appendFileSync(logFile, server.log());
   }

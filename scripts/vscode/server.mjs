@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { killGroup } from '../tools/processTree.mjs';
 import { killOnExit, runProgramOrThrow } from '../tools/runProgram.mjs';
@@ -14,6 +14,8 @@ import { killOnExit, runProgramOrThrow } from '../tools/runProgram.mjs';
  * @property {boolean} [testDriver] Whether to load the extension and tests from the page's payload and hide
  * notifications.
  * @property {NodeJS.ProcessEnv} [env] Variables to add to this process's environment. Extensions inherit them.
+ * @property {number | undefined} [preferredPort] Port to listen on if it is free. Default: any free port.
+ * @property {boolean} [isMinimal] Whether to load only the built-in extensions that tests use. Default: false.
  * @typedef {object} VscodeServer
  * @property {string} authority Host and port.
  * @property {(folder?: string, payload?: [string, string][]) => string} pageOf Returns the URL that opens a folder, or
@@ -26,15 +28,29 @@ import { killOnExit, runProgramOrThrow } from '../tools/runProgram.mjs';
 const startTimeoutMs = 10 * 60_000;
 const stopTimeoutMs = 3_000;
 
+/** The built-in extensions that the extension or its tests use. VS Code scans about 90 others for every window. */
+const usedBuiltinExtensions =
+  /^(git|git-base|json.*|log|markdown-(basics|language-features)|theme-(defaults|seti)|yaml)$/;
+
 /**
- * Starts VS Code Server on 127.0.0.1, on a port that the operating system assigns. Access requires the token in the
- * page URL.
+ * Starts VS Code Server on 127.0.0.1. Access requires the token in the page URL.
  * @param {VscodeServerOptions} options
  * @returns {Promise<VscodeServer>}
  */
 export async function startVscodeServer(options) {
+  const extraArgs = options.isMinimal ? ['--builtin-extensions-dir', linkUsedBuiltinExtensions(options)] : [];
+  const start = (/** @type {number} */ port) => spawnServer(options, [...extraArgs, '--port', String(port)]);
+  return await (options.preferredPort === undefined ? start(0) : start(options.preferredPort).catch(() => start(0)));
+}
+
+/**
+ * @param {VscodeServerOptions} options
+ * @param {string[]} extraArgs
+ * @returns {Promise<VscodeServer>}
+ */
+async function spawnServer(options, extraArgs) {
   const token = randomBytes(16).toString('hex');
-  const args = [...commonArguments(options), '--host', '127.0.0.1', '--port', '0', '--connection-token', token];
+  const args = [...commonArguments(options), ...extraArgs, '--host', '127.0.0.1', '--connection-token', token];
   if (options.trust !== false) args.push('--disable-workspace-trust');
   if (options.testDriver) args.push('--enable-smoke-test-driver');
   const child = spawn(process.execPath, args, {
@@ -74,6 +90,19 @@ export async function installVsix(options, vsix) {
   const args = [...commonArguments(options), '--install-extension', vsix];
   const env = { EXTENSIONS_GALLERY: '{"serviceUrl":""}' };
   await runProgramOrThrow(process.execPath, args, { env });
+}
+
+/**
+ * Returns a new folder with links to the built-in extensions that tests use.
+ * @param {VscodeServerOptions} options
+ */
+function linkUsedBuiltinExtensions({ server, userDataDir }) {
+  const source = join(server, 'extensions');
+  const folder = `${userDataDir}-builtin`;
+  mkdirSync(folder);
+  for (const name of readdirSync(source).filter((each) => usedBuiltinExtensions.test(each)))
+    symlinkSync(join(source, name), join(folder, name), 'junction');
+  return folder;
 }
 
 /** @param {VscodeServerOptions} options */

@@ -1,7 +1,6 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type * as Browsers from '../../../scripts/vscode/browser.mjs';
 import type * as Servers from '../../../scripts/vscode/server.mjs';
 import type * as Tools from '../../../scripts/tools/vscodeServer.mjs';
 import type * as UserData from '../../../scripts/vscode/userData.mjs';
@@ -9,6 +8,7 @@ import { waitForFailureDiagnostics, collectFailureDiagnostics, reportOnFailure }
 import { notificationCenterShortcut } from './notifications';
 import { describePage, readExtensionLog } from './pages/pageState';
 import { scriptModule } from '../scriptModule';
+import { acquireTab, releaseTab } from './sharedTab';
 import { VscodePage } from './vscodePage';
 import { toggleThemeShortcut } from './vscodeWindow';
 
@@ -33,12 +33,12 @@ const themes = { dark: 'Default Dark Modern', light: 'Default Light Modern', hig
 
 /**
  * Opens a real VS Code in a headless browser, with the extension installed. It writes only to a temporary folder.
- * `close()` stops VS Code and deletes that folder.
+ * `close()` stops VS Code and deletes that folder. The browser tab is shared with the later tests of the file, but the
+ * server, the extension host and all stored state are not.
  */
 export async function openVscode(options: VscodeOptions): Promise<VscodePage> {
-  const [servers, browsers, userData, tools] = await Promise.all([
+  const [servers, userData, tools] = await Promise.all([
     scriptModule<typeof Servers>('vscode/server.mjs'),
-    scriptModule<typeof Browsers>('vscode/browser.mjs'),
     scriptModule<typeof UserData>('vscode/userData.mjs'),
     scriptModule<typeof Tools>('tools/vscodeServer.mjs'),
   ]);
@@ -53,7 +53,8 @@ export async function openVscode(options: VscodeOptions): Promise<VscodePage> {
     const extensionsDir = join(folder, 'extensions');
     const theme = options.theme === undefined ? {} : { 'workbench.colorTheme': themes[options.theme] };
     // Reduce motion. Without a GPU, animations use CPU time that the tests need.
-    userData.writeUserSettings(userDataDir, { 'workbench.reduceMotion': 'on', ...theme, ...options.settings });
+    const motion = { 'workbench.reduceMotion': 'on', 'editor.cursorBlinking': 'solid' };
+    userData.writeUserSettings(userDataDir, { ...motion, ...theme, ...options.settings });
     const bind = (key: string, command: string) => ({ key: key.toLowerCase().replace('control', 'ctrl'), command });
     const bindings = [
       bind(toggleThemeShortcut, 'workbench.action.toggleLightDarkThemes'),
@@ -65,16 +66,24 @@ export async function openVscode(options: VscodeOptions): Promise<VscodePage> {
     const vsix = options.vsix ?? process.env['JETSTREAM_TEST_VSIX'];
     if (vsix) await servers.installVsix(installation, vsix);
     else userData.linkExtension(extensionsDir);
-    const server = await servers.startVscodeServer({
+    const tab = await acquireTab();
+    const { page } = tab;
+    const starting = servers.startVscodeServer({
       ...installation,
+      preferredPort: tab.port,
+      isMinimal: true,
       trust: options.trust !== false,
       // Isolate the tests from the developer's own contexts.
       env: { XDG_CONFIG_HOME: join(folder, 'config'), ...options.env },
     });
-    disposers.push(() => server.stop());
-    const browser = await browsers.startBrowser();
-    disposers.push(() => browser.close());
-    const page = await browsers.openPage(browser);
+    const server = await starting.catch(async (error: unknown) => {
+      await releaseTab(tab);
+      throw error;
+    });
+    disposers.push(
+      () => server.stop(),
+      () => releaseTab(tab),
+    );
     const url = server.pageOf(options.workspace);
     const emptyUrl = server.pageOf();
     const hasLogFiles = existsSync(join(installation.server, 'node_modules', '@vscode', 'spdlog', 'build', 'Release'));

@@ -28,6 +28,11 @@ export class VscodePage extends VscodePrompts {
   readonly menu = new ContextMenu(this.page);
   private readonly rowCommands = new RowCommands(this.page);
 
+  override close(): Promise<void> {
+    this.rowCommands.cancelRetry();
+    return super.close();
+  }
+
   /** Locates a side bar view by its title. */
   view(title: string): Locator {
     const header = this.page.locator('.pane-header').filter({ has: this.page.getByText(title, { exact: true }) });

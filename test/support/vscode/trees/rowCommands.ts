@@ -24,6 +24,11 @@ export class RowCommands {
     void this.retryIfPrompted(invocationId, action).catch(() => undefined);
   }
 
+  /** Cancels a pending retry, which would otherwise act on the next VS Code in the same tab. */
+  cancelRetry(): void {
+    this.invocationCount += 1;
+  }
+
   private async retryIfPrompted(invocationId: number, action: () => Promise<void>): Promise<void> {
     const retryPrompt = shownNotifications(this.page).filter({ hasText: 'VS Code lost the selection' }).first();
     await retryPrompt.waitFor({ timeout: inputTimeoutMs });
