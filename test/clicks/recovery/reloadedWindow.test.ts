@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { AckPolicy, RetentionPolicy } from 'nats';
 import { isKnownAbandoned, parseFence } from '../../../src/engine/jobs/journal/fenceState';
 import { maxWaveStreams } from '../../../src/engine/jobs/restore/waves/selectWave';
@@ -156,8 +155,8 @@ describe('A window that is reloaded while streams are closed', () => {
     let isRestoring = false;
     let closing: Promise<void> | undefined;
     const config = { retention: RetentionPolicy.Interest, num_replicas: 1 };
-    // The request continues within the five seconds that VS Code gives the extension.
-    const closeWindow = (): Promise<void> => (closing ??= vscode.shutDown().then(() => delay(1500)));
+    // The request continues as soon as the shutdown has begun, because VS Code gives the extension only five seconds.
+    const closeWindow = (): Promise<void> => (closing ??= vscode.shutDown());
     const { vscode } = await openSite(url, ['EVENTS'], config, (traffic) =>
       isRestoring && traffic.includes('CONSUMER.LIST.EVENTS') ? closeWindow() : undefined,
     );
@@ -284,7 +283,8 @@ describe('A window that is reloaded while streams are closed', () => {
     const remaining = streams.slice(maxWaveStreams);
     let isRestoring = false;
     let closing: Promise<void> | undefined;
-    const closeWindow = (): Promise<void> => (closing ??= site.vscode.shutDown().then(() => delay(1500)));
+    const closeWindow = (): Promise<void> =>
+      (closing ??= site.vscode.waitForStoredState(noteKey).then(() => site.vscode.shutDown()));
     const site = await openSite(url, streams, { retention: RetentionPolicy.Limits, num_replicas: 1 }, (traffic) =>
       isRestoring && remaining.some((name) => traffic.includes(`STREAM.SNAPSHOT.${name}`)) ? closeWindow() : undefined,
     );

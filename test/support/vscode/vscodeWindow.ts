@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
 import { eventually } from '../eventually';
 import { findNotification, shownNotifications } from './notifications';
-import { countStartedExtensionHosts, readCachedWorkspaces } from './pages/pageState';
+import { countStartedExtensionHosts, countTerminatingExtensionHosts, readCachedWorkspaces } from './pages/pageState';
 import { waitTimeoutMs } from '../waitTimeout';
 import { repositoryRoot } from '../servers/tools';
 import { retryInputUntil } from './retryInputUntil';
@@ -66,11 +66,18 @@ export class VscodeWindow {
   }
 
   /**
-   * Starts the shutdown that ends the extension host. Served VS Code needs a round trip for that, so a navigation
-   * can leave the host running.
+   * Shuts the window down, and waits until the extension host begins to deactivate the extension. Served VS Code needs a
+   * round trip for that, so a navigation can leave the host running.
    */
   async shutDown(): Promise<void> {
+    // Without log files, the closest event is the server's report that the window has disconnected.
+    const countShutdowns = () =>
+      this.parts.hasLogFiles
+        ? countTerminatingExtensionHosts(this.userDataDir)
+        : this.serverLog().split('disconnected gracefully').length;
+    const before = countShutdowns();
     await this.page.evaluate(`window.dispatchEvent(new Event('beforeunload'))`);
+    await eventually(() => assert.ok(countShutdowns() > before, 'the extension host did not begin to shut down'));
   }
 
   /** Waits until the stored state contains `text`. Served VS Code writes it with a delay, and drops the rest at a shutdown. */

@@ -38,10 +38,19 @@ export function readExtensionLog(userDataDir: string): string {
 
 /** Counts the extension hosts that have started so far, from the logs in a VS Code user data directory. */
 export function countStartedExtensionHosts(userDataDir: string): number {
+  return countInExtensionHostLogs(userDataDir, 'Eager extensions activated');
+}
+
+/** Counts the extension hosts that have begun to deactivate their extensions. */
+export function countTerminatingExtensionHosts(userDataDir: string): number {
+  return countInExtensionHostLogs(userDataDir, 'Extension host terminating');
+}
+
+function countInExtensionHostLogs(userDataDir: string, text: string): number {
   const files = readdirSync(userDataDir, { recursive: true, encoding: 'utf8' });
   const logs = files.filter((file) => file.endsWith('remoteexthost.log'));
   const texts = logs.map((file) => readFileSync(join(userDataDir, file), 'utf8'));
-  return texts.join('').split('Eager extensions activated').length - 1;
+  return texts.join('').split(text).length - 1;
 }
 
 /** Returns the text of the cached copies of `.code-workspace` files in a VS Code user data directory. */
