@@ -181,6 +181,9 @@ describe('the Recovery map', () => {
     await vscode.typeInput('shop');
     await vscode.waitForNotification(/Restored ORDERS into shop/);
     assert.deepEqual(await readStream(url, 'ORDERS'), orders);
+    // The result opens in the map's editor group, independently of the notification, and covers the map.
+    await vscode.page.getByRole('tab', { name: /^Information for Stream ORDERS/, selected: true }).waitFor();
+    await vscode.page.getByRole('tab', { name: /^Recovery: shop/ }).click();
     await map.waitForRows(['EVENTS: single copy', 'ORDERS: healthy']);
 
     await vscode.expandTreeRow('Recovery', /^EVENTS/);
