@@ -52,11 +52,13 @@ describe('the prompts of a backup', () => {
     await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'A' }));
     const afterDoubleClickMs = 600;
     let second: Promise<void> | undefined;
+    const secondSnapshot = Promise.withResolvers<void>();
     const hold = (bytes: Buffer) => {
-      if (second !== undefined || !bytes.includes('STREAM.SNAPSHOT')) return undefined;
-      const later = delay(afterDoubleClickMs);
-      second = later.then(() => prompts.run('backupAccount', { context: 'east' }));
-      return later.then(() => delay(afterDoubleClickMs));
+      if (!bytes.includes('STREAM.SNAPSHOT')) return undefined;
+      if (second !== undefined) return void secondSnapshot.resolve();
+      second = delay(afterDoubleClickMs).then(() => prompts.run('backupAccount', { context: 'east' }));
+      // The second command ends without a snapshot if it is mistaken for a double click.
+      return Promise.race([secondSnapshot.promise, second]);
     };
     const relay = cleanUp(await startRelay({ target: new URL(server.url).host, hold }), (each) => each.cut());
     // The previous test's backup of west can be less than a double click ago.
