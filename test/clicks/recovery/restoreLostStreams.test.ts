@@ -62,6 +62,9 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.treeRow('Contexts', /^PAYMENTS/);
     const assertRepaired = async () => {
       await vscode.waitForNotification(/Restored 6 streams into shop: 357 messages/);
+      // The result opens independently of the notification. If it were late, it would cover the next review.
+      const result = vscode.page.getByRole('tab', { name: /^Information for 6 Streams/ });
+      await result.getByRole('button', { name: /^Close/ }).click();
       assert.deepEqual(await Promise.all(allStreams.map((name) => readPayloads(url, name))), original);
       await vscode.treeRow('Contexts', /^PAYMENTS/);
       await vscode.waitForTreeRowRemoval('Contexts', /lost data|data loss/);
