@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { AckPolicy } from 'nats';
+import { createBackup } from '../../support/disk/backupSetFixtures';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
 import { eventually } from '../../support/eventually';
@@ -12,11 +13,12 @@ import { withClient } from '../../support/streams/sampleStreams';
 import { openWithContexts } from '../../support/vscode/openWithContexts';
 import type { VscodePage } from '../../support/vscode/vscodePage';
 
-describe('a click on a stream', () => {
+describe('a click on a row of a context', () => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
   const streams = ['AUDIT', 'EVENTS', 'INVOICES', 'ORDERS', 'PAYMENTS'];
   let vscode: VscodePage;
+  let relayUrl: string;
   /** Called for each request for the list of streams, which waits for the returned promise. */
   let holdListing: (() => Promise<void>) | undefined;
 
@@ -51,13 +53,18 @@ describe('a click on a stream', () => {
     });
     const hold = (bytes: Buffer) => (bytes.includes('PUB $JS.API.STREAM.LIST ') ? holdListing?.() : undefined);
     const relay = cleanUp(await startRelay({ target: new URL(url).host, hold }), (each) => each.cut());
-    vscode = cleanUp(await openWithContexts(temp(), { shop: { url: relay.url } }), (each) => each.close());
+    relayUrl = relay.url;
+  });
+
+  async function openShop(): Promise<void> {
+    vscode = cleanUp(await openWithContexts(temp(), { shop: { url: relayUrl } }), (each) => each.close());
     await vscode.openContainer('JetStream');
     await vscode.expandTreeRow('Contexts', /^shop/);
     await vscode.treeRow('Contexts', /^PAYMENTSno file/);
-  });
+  }
 
-  it('opens only that stream if several were selected, as does Enter', async () => {
+  it('opens only the clicked stream if several were selected, as does Enter', async () => {
+    await openShop();
     await click('ORDERS');
     await expectTabs('ORDERS.json');
     await vscode.treeRow('Contexts', /^of_ORDERS/);
@@ -77,7 +84,8 @@ describe('a click on a stream', () => {
     assert.deepEqual(await vscode.notifications(), []);
   });
 
-  it('opens that stream if the rows are reloading, as does Enter', async () => {
+  it('opens the clicked stream if the rows are reloading, as does Enter', async () => {
+    await openShop();
     await click('PAYMENTS');
     await expectTabs('stream_PAYMENTS (live in shop).json');
     await vscode.treeRow('Contexts', /^of_PAYMENTS/);
@@ -94,5 +102,18 @@ describe('a click on a stream', () => {
     const consumers = (await vscode.treeRows('Contexts')).flatMap((row) => /^of_\w+/.exec(row) ?? []);
     assert.deepEqual(consumers, ['of_INVOICES', 'of_ORDERS', 'of_PAYMENTS']);
     assert.deepEqual(await vscode.notifications(), []);
+  });
+
+  it('opens the review of a data loss if the rows are reloading', async () => {
+    await withClient(relayUrl, (nc) => nc.jetstream().publish('ORDERS', 'one'));
+    await createBackup(relayUrl, 'shop', temp('workspace', 'jetstream-backups'));
+    await withClient(relayUrl, async (_, jsm) => {
+      for (const name of streams) await jsm.streams.delete(name);
+      for (const name of streams) await jsm.streams.add({ name });
+    });
+    await openShop();
+    await rowOf('Restore Lost Streams');
+    await duringReload(() => click('Restore Lost Streams'));
+    await vscode.review.waitFor(/5 streams will be restored: 1 message/);
   });
 });
