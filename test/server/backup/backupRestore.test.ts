@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { backup } from '../../../src/engine/jobs/backup/backup';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
-import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
+import { restore } from '../../../src/engine/jobs/restore/restore';
 import { eachServer } from '../../support/servers/eachServer';
 import { backupRequest, finishRun, plainSettings, restoreRequest } from '../../support/engine/engineRun';
 import { deleteStream, createSampleStreams, readStream } from '../../support/streams/sampleStreams';
@@ -40,7 +40,7 @@ eachServer('backup and restore of an account', (server, version) => {
       plan.streams.map(({ name, action, exists }) => ({ name, action, exists })),
       streams.map((name) => ({ name, action: 'restore', exists: false })),
     );
-    const restored = (await finishRun((ctx) => uploadStreams(request, plan, ctx), signal)).result;
+    const restored = (await finishRun((ctx) => restore(request, plan, ctx), signal)).result;
     for (const stream of restored.streams) {
       assert.deepEqual(stream.differences, [], stream.name);
       assert.deepEqual(stream.actual, stream.expected);

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import { applyConfiguration, planConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import { readFixtures, storedFolderName, type FixtureRecord, type StoredItem } from '../../releases/fixtureRecord';
 import { memoryStream } from '../../releases/fixtureStreams';
 import { readServerConfigurations, type ServerContents } from '../../releases/serverConfigurations';

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
+import { applyConfiguration, planConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import { planStreamChange } from '../../../src/engine/jobs/configuration/plan/planStreamChange';
-import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
+import { restore } from '../../../src/engine/jobs/restore/restore';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../support/engine/engineRun';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
@@ -51,7 +50,7 @@ eachServerTiered('changes between planning and applying', (server, version) => {
     const otherSettings = plainSettings(otherServer.url);
     await assert.rejects(apply(plan, otherSettings), { code: 'changedMeanwhile' });
     await assert.rejects(
-      finishRun((ctx) => uploadStreams(restoreRequest(otherSettings, setFolder), restorePlan, ctx)),
+      finishRun((ctx) => restore(restoreRequest(otherSettings, setFolder), restorePlan, ctx)),
       {
         code: 'changedMeanwhile',
       },

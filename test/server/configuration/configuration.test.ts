@@ -9,13 +9,12 @@ import type {
   BackupConfigurationResult,
   RestoreConfigurationResult,
 } from '../../../src/engine/results/configurationResults';
-import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
+import { applyConfiguration, planConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import {
   backupConfiguration,
   type BackupConfigurationRequest,
 } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import type { ConfigurationPlan, ConfigurationRequest } from '../../../src/engine/jobs/configuration/plan/plan';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { planStreamChange } from '../../../src/engine/jobs/configuration/plan/planStreamChange';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { AckPolicy } from 'nats';
-import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
+import { applyConfiguration as applyChanges } from '../../../src/engine/jobs/configuration/apply';
+import { applyConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import { assessApply } from '../../../src/engine/jobs/configuration/assessConfiguration';
 import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
 import { recountPlan } from '../../../src/engine/jobs/configuration/recountPlan';
@@ -37,7 +38,11 @@ eachServerTiered('the count of deleted messages', (server) => {
   ) {
     const safety = { safetyFolder: temp('safety'), parallel: 1, toolVersion: '0.0.0' };
     const request = { settings: settings(), confirmed: [stream], undoFolder: temp('undo'), safety };
-    return (await finishRun((ctx) => applyConfiguration(request, plan, ctx, undefined, afterBackup))).result;
+    // Only the inner step has a hook between the safety backup and the update.
+    const run = finishRun((ctx) =>
+      afterBackup ? applyChanges(request, plan, ctx, undefined, afterBackup) : applyConfiguration(request, plan, ctx),
+    );
+    return (await run).result;
   }
 
   it('includes the messages that arrive after the plan, in the confirmation and in the result @quick', async () => {

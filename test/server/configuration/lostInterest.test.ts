@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
+import { applyConfiguration, planConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import type { ConsumerConfig, JsonObject } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
-import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import { applyConfiguration, planConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
+import { applyConfiguration, planConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
 import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { planStreamChange } from '../../../src/engine/jobs/configuration/plan/planStreamChange';
 import type { ConnectionSettings, JsonObject } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { textOfWarning } from '../../../src/engine/jobs/run/planNotes';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import { planConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { finishRun, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import type { ConnectionSettings } from '../../../src/engine/model';
-import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
+import { applyConfiguration, planConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
-import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
+import { restore } from '../../../src/engine/jobs/restore/restore';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../support/engine/engineRun';
 import { startNatsServer, withNatsServer } from '../../support/servers/natsServer';
 import { createOperatorSetup } from '../../support/servers/operator';
@@ -53,16 +52,15 @@ for (const version of natsServerVersions) {
         const expectedError = { code: 'changedMeanwhile', message: /ORDERS/ };
         await assert.rejects(apply(settings, plan), expectedError);
         await assert.rejects(
-          finishRun((ctx) => uploadStreams(restoreRequest(settings, setFolder), restorePlan, ctx)),
+          finishRun((ctx) => restore(restoreRequest(settings, setFolder), restorePlan, ctx)),
           expectedError,
         );
         assert.deepEqual(await withClient(url, (_, jsm) => jsm.streams.names().next()), ['ORDERS']);
       });
       await withNatsServer({ version, port, storeDirectory }, async () => {
         assert.equal((await apply(settings, plan)).applied.length, 1);
-        const { streams } = (
-          await finishRun((ctx) => uploadStreams(restoreRequest(settings, setFolder), restorePlan, ctx))
-        ).result;
+        const { streams } = (await finishRun((ctx) => restore(restoreRequest(settings, setFolder), restorePlan, ctx)))
+          .result;
         assert.deepEqual(
           streams.map(({ name, outcome }) => [name, outcome]),
           [['LOST', 'restored']],

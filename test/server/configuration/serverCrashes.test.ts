@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import { planConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import { useTempDir } from '../../support/disk/tempDir';
 import {
   backupRequest,

@@ -3,7 +3,7 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { formatConfiguration } from '../../../src/engine/config/text/canonicalJson';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import { compareConfiguration } from '../../../src/engine/jobs/configuration/compare/compareLive';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import { planConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../support/disk/tempDir';
 import { useConfigurationRuns } from '../../support/engine/configurationRun';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { AckPolicy, type JetStreamManager } from 'nats';
 import type { ConfigurationPlan, ConfigurationRequest } from '../../../src/engine/jobs/configuration/plan/plan';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import { planConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../support/disk/tempDir';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { AckPolicy, RetentionPolicy } from 'nats';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import { planConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import { useTempDir } from '../../support/disk/tempDir';
 import { finishRun } from '../../support/engine/engineRun';
 import { acrossLeafNode } from '../../support/servers/acrossLeafNode';

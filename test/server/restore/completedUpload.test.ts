@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { AckPolicy } from 'nats';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
-import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
+import { restore } from '../../../src/engine/jobs/restore/restore';
 import type { RestoreRequest } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import {
   backupRequest,
@@ -73,7 +73,7 @@ eachServer(
       const { result: plan } = await finishRun((ctx) => planRestore(request(), ctx));
       const cancel = new AbortController();
       const { result } = await finishRun(
-        (ctx) => uploadStreams(request(), plan, ctx),
+        (ctx) => restore(request(), plan, ctx),
         cancel.signal,
         (event) => {
           if (event.kind === 'progress' && event.progress.phase === 'recover') cancel.abort();

@@ -9,7 +9,7 @@ import {
   type StreamConfig,
 } from 'nats';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
-import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
+import { restore } from '../../../src/engine/jobs/restore/restore';
 import type { RestoreOverrides } from '../../../src/engine/config/fields/overrides';
 import {
   backupRequest,
@@ -105,9 +105,7 @@ eachServer('a restore that the server reported as successful', (server, version)
       assert.ok(planned?.upload);
       const config = { ...planned.upload.config, storage: 'memory' as const, max_msgs: messageCount / 2 };
       const streams = [{ ...planned, trimmed: true, upload: { ...planned.upload, config } }];
-      const { result } = await finishRun((ctx) =>
-        uploadStreams(restoreRequest(settings(), set), { ...plan, streams }, ctx),
-      );
+      const { result } = await finishRun((ctx) => restore(restoreRequest(settings(), set), { ...plan, streams }, ctx));
       assert.equal(result.streams[0]?.error?.code, 'restoredDiffers');
       assert.equal(result.streams[0].actual?.messages, 0);
     });

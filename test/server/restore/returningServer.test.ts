@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { BackupError } from '../../../src/engine/errors';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
-import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
+import { restore } from '../../../src/engine/jobs/restore/restore';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { withApi } from '../../../src/engine/jobs/server/withApi';
 import { neverAborted } from '../../../src/engine/util/async/abort';
@@ -39,34 +39,34 @@ eachCluster('a restore while a returning server responds for the deleted stream'
     await deleteStream(cluster().url, name);
     const request = restoreRequest(settings, result.directory ?? '');
     const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
-    const restore = async () => (await finishRun((ctx) => uploadStreams(request, plan, ctx))).result.streams[0];
-    return { outdated, restore };
+    const run = async () => (await finishRun((ctx) => restore(request, plan, ctx))).result.streams[0];
+    return { outdated, run };
   }
 
   for (const [index, step] of steps.entries()) {
     it(`succeeds if that server responds to ${step}`, async () => {
-      const { outdated, restore } = await prepareRestore(`ORDERS${index}`);
+      const { outdated, run } = await prepareRestore(`ORDERS${index}`);
       const streamInfo = mock.method(JetStreamApi.prototype, 'streamInfo');
       streamInfo.mock.mockImplementationOnce(() => Promise.resolve(outdated), index);
-      const result = await restore();
+      const result = await run();
       assert.deepEqual([result?.error, result?.compared, result?.actual?.messages], [undefined, 'equal', 2]);
     });
   }
 
   it('reports missing messages even if later replies have more', async () => {
-    const { outdated, restore } = await prepareRestore('GROWN');
+    const { outdated, run } = await prepareRestore('GROWN');
     const grown = { ...outdated, state: { ...outdated.state, messages: 3, lastSeq: 3n } };
     const streamInfo = mock.method(JetStreamApi.prototype, 'streamInfo', () => Promise.resolve(grown));
     streamInfo.mock.mockImplementationOnce(() => Promise.reject(new BackupError('streamNotFound', 'Not found.')), 0);
     streamInfo.mock.mockImplementationOnce(() => Promise.resolve(outdated), steps.indexOf('the comparison'));
-    const result = await restore();
+    const result = await run();
     assert.deepEqual([result?.compared, result?.actual?.messages], ['differs', 1]);
   });
 
   it('fails if another client has really created the stream', async () => {
-    const { restore } = await prepareRestore('TAKEN');
+    const { run } = await prepareRestore('TAKEN');
     await createStream('TAKEN');
-    const result = await restore();
+    const result = await run();
     assert.deepEqual([result?.error?.code, result?.leftBehind], ['streamExists', 'nothing']);
   });
 });

@@ -9,9 +9,8 @@ import {
 } from '../../../src/engine/config/verdict/evaluateConfiguration';
 import type { FieldChange } from '../../../src/engine/results/configurationResults';
 import { isBackupError } from '../../../src/engine/errors';
-import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
+import { applyConfiguration, planConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../src/engine/model';
 import { dryRunConsumer } from '../../../src/engine/nats/api/dryRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';

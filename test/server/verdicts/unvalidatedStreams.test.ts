@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { splitUnknownFields } from '../../../src/engine/config/fields/serverFields';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import { planConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import type { JsonObject } from '../../../src/engine/model';
 import { useTempDir } from '../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';

@@ -9,7 +9,7 @@ import {
 } from '../../../src/engine/config/verdict/evaluateConfiguration';
 import type { FieldChange } from '../../../src/engine/results/configurationResults';
 import { ServerValidator } from '../../../src/engine/jobs/configuration/plan/validateOnServer';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import { planConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';

@@ -5,7 +5,6 @@
 import { backup } from '../../../src/engine/jobs/backup/backup';
 import { restore } from '../../../src/engine/jobs/restore/restore';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
-import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
 import { verifyBackup } from '../../../src/engine/jobs/sets/verify/verify';
 import { toBackupError } from '../../../src/engine/errors';
 import type { RunEvent } from '../../../src/engine/progress';
@@ -37,7 +36,7 @@ async function runCommand(command: EngineCommand, signal: AbortSignal): Promise<
     case 'verify':
       return await verifyBackup(command.request, ctx);
     case 'restore':
-      return await uploadStreams(command.request, await planRestore(command.request, planning), ctx);
+      return await restore(command.request, await planRestore(command.request, planning), ctx);
     case 'restoreConsumers':
       return await runConsumerRun(command.request, ctx);
     case 'replace': {

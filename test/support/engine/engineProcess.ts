@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import type { ErrorCode } from '../../../src/engine/errors';
 import type { ReplaceRequest } from '../../../src/engine/jobs/restore/replace/replaceStream';
-import type { RestoreRequest } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import type { RestoreConsumersResult } from '../../../src/engine/results/consumerResults';
 import type { BackupResult, MergeReport, RestoreResult, VerifyResult } from '../../../src/engine/results/runResults';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
@@ -13,7 +12,7 @@ import type { ConsumerRun } from './consumerRun';
 export type EngineCommand =
   | { verb: 'backup'; request: BackupRequest }
   | { verb: 'verify'; request: VerifyRequest }
-  | { verb: 'restore'; request: RestoreRequest }
+  | { verb: 'restore'; request: ReplaceRequest }
   | { verb: 'replace'; request: ReplaceRequest }
   | { verb: 'restoreConsumers'; request: ConsumerRun };
 
@@ -73,7 +72,7 @@ export class EngineProcess {
     return this.run({ verb: 'verify', request }) as Promise<VerifyResult>;
   }
 
-  restore(request: RestoreRequest): Promise<RestoreResult> {
+  restore(request: ReplaceRequest): Promise<RestoreResult> {
     return this.run({ verb: 'restore', request }) as Promise<RestoreResult>;
   }
 

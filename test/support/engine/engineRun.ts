@@ -1,8 +1,12 @@
+import { randomUUID } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { backup } from '../../../src/engine/jobs/backup/backup';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
-import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
-import type { RestorePlan, RestoreRequest } from '../../../src/engine/jobs/restore/plan/restorePlan';
+import { restore } from '../../../src/engine/jobs/restore/restore';
+import type { RestorePlan } from '../../../src/engine/jobs/restore/plan/restorePlan';
+import type { ReplaceRequest } from '../../../src/engine/jobs/restore/replace/replaceStream';
 import { runOperation, type OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { type Emit, type RunEvent } from '../../../src/engine/progress';
@@ -19,6 +23,10 @@ export const workerFile = join(repositoryRoot, 'dist', 'worker.js');
 
 /** The threads of all tests, and the keys that the current test has set. */
 export const runtime: Runtime = { threads: new WorkerThreads(workerFile), keyring: testKeyring };
+
+/** Parent of the safety folders of the requests that name none. */
+const safetyRoot = join(tmpdir(), `safety-${randomUUID()}`);
+process.on('exit', () => rmSync(safetyRoot, { recursive: true, force: true }));
 
 export function createContext(signal: AbortSignal = neverAborted, emit: Emit = () => undefined): OperationContext {
   return { ...runtime, signal, emit };
@@ -84,14 +92,24 @@ export function backupRequest(
 
 /**
  * Returns a request to restore every stream in the backup at `source`. The restore fails for streams that already
- * exist.
+ * exist. By default, each request has its own safety folder, and so finds no record of another restore.
  */
 export function restoreRequest(
   settings: ConnectionSettings,
   source: string,
-  extra: Partial<RestoreRequest> = {},
-): RestoreRequest {
-  return { settings, source, existing: 'fail', overrides: {}, confirmedDeletions: [], parallel: 2, ...extra };
+  extra: Partial<ReplaceRequest> = {},
+): ReplaceRequest {
+  return {
+    settings,
+    source,
+    existing: 'fail',
+    overrides: {},
+    confirmedDeletions: [],
+    parallel: 2,
+    safetyFolder: join(safetyRoot, randomUUID()),
+    toolVersion: '0.0.0',
+    ...extra,
+  };
 }
 
 /** Runs a backup to completion. */
@@ -104,20 +122,20 @@ export async function runBackup(
 
 /** Plans a restore and runs it. */
 export async function runRestore(
-  request: RestoreRequest,
+  request: ReplaceRequest,
   signal: AbortSignal = neverAborted,
 ): Promise<CompletedRun<RestoreResult> & { plan: RestorePlan }> {
   const plan = (await finishRun((ctx) => planRestore(request, ctx), signal)).result;
-  return { plan, ...(await finishRun((ctx) => uploadStreams(request, plan, ctx), signal)) };
+  return { plan, ...(await finishRun((ctx) => restore(request, plan, ctx), signal)) };
 }
 
 /**
  * Restores even the streams that the plan rejects, so that a test can show the server behavior that justifies the
  * rejection.
  */
-export async function forceRejectedRestore(request: RestoreRequest, plan: RestorePlan): Promise<StreamRestoreResult[]> {
+export async function forceRejectedRestore(request: ReplaceRequest, plan: RestorePlan): Promise<StreamRestoreResult[]> {
   const streams = plan.streams.map((planned) =>
     planned.action === 'refused' ? { ...planned, action: 'restore' as const } : planned,
   );
-  return (await finishRun((ctx) => uploadStreams(request, { ...plan, streams }, ctx))).result.streams;
+  return (await finishRun((ctx) => restore(request, { ...plan, streams }, ctx))).result.streams;
 }

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
-import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
+import { applyConfiguration, planConfiguration } from '../../../src/engine/jobs/recreate/configurationOperations';
 import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
-import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { planStreamChange } from '../../../src/engine/jobs/configuration/plan/planStreamChange';
 import { inspectMirror } from '../../../src/engine/jobs/recovery/promote/inspectMirror';
 import { copyStreams } from '../../../src/engine/jobs/restore/copyStreams';

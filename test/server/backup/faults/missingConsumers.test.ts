@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, DeliverPolicy, RetentionPolicy, StorageType, type ConsumerConfig, type StreamConfig } from 'nats';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
-import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
+import { restore } from '../../../../src/engine/jobs/restore/restore';
 import { serverRules } from '../../../../src/engine/nats/api/serverRules';
 import { eachServerTiered } from '../../../support/servers/eachServer';
 import {
@@ -109,7 +109,7 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
     const position = { delivered: sequencePair, ackFloor: sequencePair, ackPending: 0, redelivered: 0 };
     planned.expected.consumers = 1;
     planned.upload.source.missingConsumers = [{ name: 'LATER', config, position }];
-    const [stream] = (await finishRun((ctx) => uploadStreams(request, plan, ctx))).result.streams;
+    const [stream] = (await finishRun((ctx) => restore(request, plan, ctx))).result.streams;
     assert.deepEqual([stream?.compared, stream?.differences], ['equal', []]);
     return await withClient(server().url, async (nc) => {
       await nc.jetstream().publish(`${name}.41`, 'published after the restore');

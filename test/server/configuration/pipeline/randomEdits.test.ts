@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import type { JetStreamManager, NatsConnection } from 'nats';
-import { applyConfiguration } from '../../../../src/engine/jobs/configuration/apply';
+import { applyConfiguration, planConfiguration } from '../../../../src/engine/jobs/recreate/configurationOperations';
 import { listNamesToConfirm } from '../../../../src/engine/jobs/configuration/plan/confirmations';
-import { planConfiguration } from '../../../../src/engine/jobs/configuration/plan/planSource';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
 import { eventually } from '../../../support/eventually';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { connect, type NatsConnection, type StreamInfo } from 'nats';
-import { applyConfiguration } from '../../../../src/engine/jobs/configuration/apply';
+import { applyConfiguration } from '../../../../src/engine/jobs/recreate/configurationOperations';
 import { isSent } from '../../../../src/engine/jobs/configuration/plan/plan';
 import { planStreamChange } from '../../../../src/engine/jobs/configuration/plan/planStreamChange';
 import { scaleReplicas } from '../../../../src/engine/jobs/recovery/peers/scaleReplicas';

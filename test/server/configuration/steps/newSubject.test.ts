@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { connect, type JetStreamManager, type NatsConnection } from 'nats';
-import { applyConfiguration } from '../../../../src/engine/jobs/configuration/apply';
-import { planConfiguration } from '../../../../src/engine/jobs/configuration/plan/planSource';
+import { applyConfiguration, planConfiguration } from '../../../../src/engine/jobs/recreate/configurationOperations';
 import type { JsonObject } from '../../../../src/engine/model';
 import { isServerVersionAtLeast } from '../../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../../support/disk/tempDir';

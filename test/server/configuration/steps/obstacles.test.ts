@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { connect, type NatsConnection } from 'nats';
-import { applyConfiguration } from '../../../../src/engine/jobs/configuration/apply';
+import { applyConfiguration, planConfiguration } from '../../../../src/engine/jobs/recreate/configurationOperations';
 import { assessApply } from '../../../../src/engine/jobs/configuration/assessConfiguration';
 import type { ConfigurationPlan } from '../../../../src/engine/jobs/configuration/plan/plan';
-import { planConfiguration } from '../../../../src/engine/jobs/configuration/plan/planSource';
 import type { StreamConfig } from '../../../../src/engine/model';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { writeFiles } from '../../../support/disk/writeFiles';

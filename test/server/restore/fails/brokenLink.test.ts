@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
-import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
+import { restore } from '../../../../src/engine/jobs/restore/restore';
 import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../../support/engine/engineRun';
 import { startRelay, type Relay } from '../../../support/servers/network/relay';
@@ -37,7 +37,7 @@ describe('a restore with a brief connection loss', () => {
       const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
       void relay.waitForBytes(relay.sent + relay.received + 100 * 1024).then(() => relay.dropConnections());
       const infoRequests = nc.subscribe('$JS.API.STREAM.INFO.SMALL', { callback: () => undefined });
-      const [stream] = (await finishRun((ctx) => uploadStreams(request, plan, ctx))).result.streams;
+      const [stream] = (await finishRun((ctx) => restore(request, plan, ctx))).result.streams;
       assert.equal(stream?.outcome, 'restored', stream?.error?.message);
       // The server is polled twice per second for up to one minute.
       assert.ok(infoRequests.getReceived() > 10, 'the server was polled until it aborted the restore');
@@ -58,7 +58,7 @@ describe('a restore with a brief connection loss', () => {
       nc.subscribe('$JS.API.STREAM.INFO.TINY', { max: 1, callback: () => slowRelay.dropConnections() });
       await nc.flush();
       const [stream] = (
-        await finishRun((ctx) => uploadStreams(restoreRequest(plainSettings(slowRelay.url), source), plan, ctx))
+        await finishRun((ctx) => restore(restoreRequest(plainSettings(slowRelay.url), source), plan, ctx))
       ).result.streams;
       await slowRelay.cut();
       assert.equal(stream?.outcome, 'restored', stream?.error?.message);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ErrorCode } from '../../../../src/engine/errors';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
-import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
+import { restore } from '../../../../src/engine/jobs/restore/restore';
 import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { RunEvent } from '../../../../src/engine/progress';
 import type { RestoreResult } from '../../../../src/engine/results/runResults';
@@ -95,7 +95,7 @@ eachCluster('a restore that fails', (cluster, version) => {
     const options = request({ confirmedDeletions });
     const plan = (await finishRun((ctx) => planRestore(options, ctx), cancel.signal)).result;
     const cancelAtFirstProgress = ({ kind }: RunEvent) => kind === 'progress' && cancel.abort();
-    return (await finishRun((ctx) => uploadStreams(options, plan, ctx), cancel.signal, cancelAtFirstProgress)).result;
+    return (await finishRun((ctx) => restore(options, plan, ctx), cancel.signal, cancelAtFirstProgress)).result;
   }
 
   async function stallUpload(confirmedDeletions: string[]): Promise<RestoreResult> {

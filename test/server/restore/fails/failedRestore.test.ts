@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { readFileIdentity } from '../../../../src/engine/disk/archiveFile';
 import type { ErrorCode } from '../../../../src/engine/errors';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
-import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
+import { restore } from '../../../../src/engine/jobs/restore/restore';
 import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { StreamRestoreResult } from '../../../../src/engine/results/runResults';
 import { createBigStream } from '../../../support/streams/bigStream';
@@ -109,7 +109,7 @@ eachServerTiered(
       const failing = { ...request(), settings: settings(url, user) };
       const plan = (await finishRun((ctx) => planRestore(failing, ctx))).result;
       plan.streams[0]!.upload!.sha256 = '0'.repeat(64);
-      return (await finishRun((ctx) => uploadStreams(failing, plan, ctx))).result.streams[0]?.leftBehind;
+      return (await finishRun((ctx) => restore(failing, plan, ctx))).result.streams[0]?.leftBehind;
     };
 
     itOnNewestServer('removes the partial stream of a failed restore without a confirmation @quick', async () => {
@@ -204,14 +204,14 @@ eachServerTiered(
       const bytes = readFileSync(findArchivePath());
       // Corrupt the last chunk, which is not sent until the entire archive is verified.
       writeFileSync(findArchivePath(), flipBit(bytes, bytes.length - 1));
-      const { result } = await finishRun((ctx) => uploadStreams(directRequest, plan, ctx));
+      const { result } = await finishRun((ctx) => restore(directRequest, plan, ctx));
       assertArchiveChangeDetected(result.streams[0], /changed after it was checked/);
 
       // Simulate a different file with the same size and timestamp, which only the hash can detect.
       const identity = await readFileIdentity(findArchivePath());
       const tamperedPlan = { ...plan, streams: [{ ...planned, upload: { ...planned.upload, identity } }] };
       const second = await finishRun((ctx) =>
-        uploadStreams({ ...directRequest, confirmedDeletions: ['BIG'] }, tamperedPlan, ctx),
+        restore({ ...directRequest, confirmedDeletions: ['BIG'] }, tamperedPlan, ctx),
       );
       assertArchiveChangeDetected(second.result.streams[0], /changed after it was verified/);
       assert.deepEqual(await listStreamNames(), []);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
-import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
+import { restore } from '../../../../src/engine/jobs/restore/restore';
 import type { RunEvent } from '../../../../src/engine/progress';
 import type { RestoreResult } from '../../../../src/engine/results/runResults';
 import { inParallel } from '../../../../src/engine/util/async/inParallel';
@@ -51,7 +51,7 @@ eachServer(
       const request = restoreRequest(settings(user), set);
       const plan = (await finishRun((ctx) => planRestore(request, ctx), signal)).result;
       const onEvent = (event: RunEvent) => event.kind === 'progress' && event.progress.phase === 'upload' && onUpload();
-      return (await finishRun((ctx) => uploadStreams(request, plan, ctx), signal, onEvent)).result;
+      return (await finishRun((ctx) => restore(request, plan, ctx), signal, onEvent)).result;
     }
 
     it('fails only for the streams that the user is not permitted to restore', async () => {

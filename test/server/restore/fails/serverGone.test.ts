@@ -8,7 +8,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { StorageType } from 'nats';
 import { backup } from '../../../../src/engine/jobs/backup/backup';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
-import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
+import { restore } from '../../../../src/engine/jobs/restore/restore';
 import type { RestorePlan } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { OperationContext } from '../../../../src/engine/jobs/run/operationContext';
 import { ServerWatch } from '../../../../src/engine/jobs/server/serverWatch';
@@ -45,7 +45,7 @@ describe('an operation on 40 streams', () => {
   const plan = async () =>
     (await finishRun((ctx) => planRestore(restoreRequest(plainSettings(server.url), set), ctx))).result;
   const startRestore = (planned: RestorePlan) => (ctx: OperationContext) =>
-    uploadStreams(
+    restore(
       restoreRequest(plainSettings(server.url), set, { confirmedDeletions: names, serverAwayMs: unreachableTimeoutMs }),
       planned,
       ctx,

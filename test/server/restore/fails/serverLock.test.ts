@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { connectForRun } from '../../../../src/engine/jobs/server/connectForRun';
 import { ServerLock } from '../../../../src/engine/jobs/server/serverLock';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
-import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
+import { restore } from '../../../../src/engine/jobs/restore/restore';
 import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import type { RunEvent } from '../../../../src/engine/progress';
 import type { RestoreResult } from '../../../../src/engine/results/runResults';
@@ -63,7 +63,7 @@ describe('a restore to a standalone server', () => {
         new Promise<void>((resolve) => {
           const onEvent = (event: RunEvent) =>
             event.kind === 'progress' && event.progress.phase === 'wait' && resolve();
-          run = finishRun((ctx) => uploadStreams(request, plan, ctx), undefined, onEvent).finally(resolve);
+          run = finishRun((ctx) => restore(request, plan, ctx), undefined, onEvent).finally(resolve);
         });
       const lock = new ServerLock(api, createContext());
       await lock.runLocked('Another run', () => undefined, startOtherRun);

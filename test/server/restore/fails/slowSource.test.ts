@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
-import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
+import { restore } from '../../../../src/engine/jobs/restore/restore';
 import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../../support/engine/engineRun';
 import { withFault } from '../../../support/faults/withFault';
@@ -30,7 +30,7 @@ describe(`a restore to nats-server ${version} from a disk`, () => {
       const request = restoreRequest(plainSettings(url), set);
       const { result: plan } = await finishRun((ctx) => planRestore(request, ctx));
       const fault = { calls: ['read'], place: set, nth: 11, everyPiece: true, effect: { lateMs: readDelayMs } };
-      const { value, hit } = await withFault(fault, () => finishRun((ctx) => uploadStreams(request, plan, ctx)));
+      const { value, hit } = await withFault(fault, () => finishRun((ctx) => restore(request, plan, ctx)));
       assert.match(hit ?? '', /^read .*BIG/);
       const [stream] = value.result.streams;
       assert.deepEqual([stream?.outcome, stream?.compared, stream?.error], ['restored', 'equal', undefined]);

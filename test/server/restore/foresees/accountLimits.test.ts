@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, StorageType } from 'nats';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
-import type { RestorePlan, RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
+import type { RestorePlan } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,
@@ -15,6 +15,7 @@ import {
 import { eachServer } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
+import type { ReplaceRequest } from '../../../../src/engine/jobs/restore/replace/replaceStream';
 
 const limits = {
   SOURCE: '',
@@ -40,7 +41,7 @@ eachServer(
   (server, version) => {
     const folder = useTempDir();
     const settingsOf = (user: Account) => ({ ...plainSettings(server().url), credentials: { user, password: 'x' } });
-    const request = (account: Account, source: string, extra: Partial<RestoreRequest> = {}) =>
+    const request = (account: Account, source: string, extra: Partial<ReplaceRequest> = {}) =>
       restoreRequest(settingsOf(account), source, extra);
 
     /** Creates and backs up a stream with 20 messages of 3 KB and three consumers. */
@@ -62,11 +63,11 @@ eachServer(
       return result.directory;
     }
 
-    async function createRestorePlan(options: RestoreRequest): Promise<RestorePlan> {
+    async function createRestorePlan(options: ReplaceRequest): Promise<RestorePlan> {
       return (await finishRun((ctx) => planRestore(options, ctx))).result;
     }
 
-    async function assertRejected(options: RestoreRequest, text: RegExp, serverError: RegExp): Promise<void> {
+    async function assertRejected(options: ReplaceRequest, text: RegExp, serverError: RegExp): Promise<void> {
       const plan = await createRestorePlan(options);
       const [forced] = await forceRejectedRestore(options, plan);
       assert.equal(forced?.outcome, 'failed', 'the server accepted the stream');
@@ -75,7 +76,7 @@ eachServer(
       assert.match(plan.streams[0].error?.message ?? '', text);
     }
 
-    async function assertRestored(options: RestoreRequest): Promise<void> {
+    async function assertRestored(options: ReplaceRequest): Promise<void> {
       const { result } = await runRestore(options);
       for (const each of result.streams) {
         assert.equal(each.outcome, 'restored', each.error?.message);

@@ -3,7 +3,7 @@ import { StorageType, type StreamConfig } from 'nats';
 import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
 import type { PlannedStream } from '../../../../src/engine/jobs/restore/plan/restorePlan';
-import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
+import { restore } from '../../../../src/engine/jobs/restore/restore';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,
@@ -205,7 +205,7 @@ eachServer('the restore of a followed stream with the sequences of its backup', 
     assert.match(warningsByStream['ALL'] ?? '', hasArchiveV2(version) ? /^$/ : missedMessagesPattern);
 
     const plan = { ...first, streams: [...streams, ...first.streams] };
-    await finishRun((ctx) => uploadStreams(request, plan, ctx));
+    await finishRun((ctx) => restore(request, plan, ctx));
     if (!hasArchiveV2(version) && !isBefore210) {
       assert.match(
         warningsByStream['ALL'] ?? '',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { StorageType, type StreamConfig } from 'nats';
 import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
-import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
+import { restore } from '../../../../src/engine/jobs/restore/restore';
 import type { PlannedUpload } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { JsonObject } from '../../../../src/engine/model';
 import { eventually } from '../../../support/eventually';
@@ -92,7 +92,7 @@ eachServerTiered('limits on a restored stream', (server, version) => {
       const { archiveBytes } = sent.summary;
       const upload: PlannedUpload = { ...sent, summary: { ...planned.upload.summary, archiveBytes } };
       const lossyPlan = { ...plan, streams: [{ ...planned, upload }] };
-      const { result } = await finishRun((ctx) => uploadStreams(restoreRequest(settings(), fullSet), lossyPlan, ctx));
+      const { result } = await finishRun((ctx) => restore(restoreRequest(settings(), fullSet), lossyPlan, ctx));
       assert.equal(result.streams[0]?.actual?.messages, 1);
       assert.equal(result.streams[0].error?.code, 'restoredDiffers', JSON.stringify(config));
       await deleteStream(server().url, 'BIG');

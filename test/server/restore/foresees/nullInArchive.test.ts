@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
-import { planConfiguration } from '../../../../src/engine/jobs/configuration/plan/planSource';
+import { planConfiguration } from '../../../../src/engine/jobs/recreate/configurationOperations';
 import { finishRun, plainSettings, restoreRequest, runRestore } from '../../../support/engine/engineRun';
 import { eachServer } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
-import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { ConnectionSettings, ConsumerConfig } from '../../../../src/engine/model';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { useConfigurationRuns } from '../../../support/engine/configurationRun';
@@ -18,6 +17,7 @@ import { eachServer } from '../../../support/servers/eachServer';
 import { createOperatorSetup, type TieredLimits } from '../../../support/servers/operator';
 import { withClient } from '../../../support/streams/sampleStreams';
 import { isServerVersionAtLeast } from '../../../../src/engine/util/serverVersion';
+import type { ReplaceRequest } from '../../../../src/engine/jobs/restore/replace/replaceStream';
 
 const tier = (diskBytes: number) => ({ mem_storage: 0, disk_storage: diskBytes, streams: -1, consumer: -1 });
 
@@ -42,15 +42,15 @@ eachServer('a restore into an account with tiered limits', (server, version) => 
     return await backUpStream(server().url, name, temp(name));
   }
 
-  const plan = async (request: RestoreRequest) => (await finishRun((ctx) => planRestore(request, ctx))).result;
-  const rejectionOf = async (request: RestoreRequest) => (await plan(request)).streams[0]?.error?.message ?? '';
+  const plan = async (request: ReplaceRequest) => (await finishRun((ctx) => planRestore(request, ctx))).result;
+  const rejectionOf = async (request: ReplaceRequest) => (await plan(request)).streams[0]?.error?.message ?? '';
 
-  async function assertRestored(request: RestoreRequest): Promise<void> {
+  async function assertRestored(request: ReplaceRequest): Promise<void> {
     const [result] = (await runRestore(request)).result.streams;
     assert.equal(result?.outcome, 'restored', result?.error?.message);
   }
 
-  async function assertServerRejects(request: RestoreRequest, serverError: RegExp): Promise<void> {
+  async function assertServerRejects(request: ReplaceRequest, serverError: RegExp): Promise<void> {
     const [forced] = await forceRejectedRestore(request, await plan(request));
     assert.match(forced?.error?.message ?? '', serverError);
   }

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { headers } from 'nats';
 import { restore } from '../../../../src/engine/jobs/restore/restore';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
-import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import { verifyBackup } from '../../../../src/engine/jobs/sets/verify/verify';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
@@ -18,6 +17,7 @@ import { runNatsCliOrThrow } from '../../../support/servers/natsCli';
 import { startNatsServer, withNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
+import type { ReplaceRequest } from '../../../../src/engine/jobs/restore/replace/replaceStream';
 
 const version = natsServerVersions.at(-1) ?? '';
 
@@ -58,7 +58,7 @@ describe(`a single message that nats-server ${version} does not restore`, () => 
     return result.directory ?? '';
   }
 
-  async function assertRejected(request: RestoreRequest, text: RegExp, serverError: RegExp): Promise<void> {
+  async function assertRejected(request: ReplaceRequest, text: RegExp, serverError: RegExp): Promise<void> {
     const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
     const [forced] = await forceRejectedRestore(
       { ...request, confirmedDeletions: plan.streams.map(({ name }) => name) },
@@ -69,7 +69,7 @@ describe(`a single message that nats-server ${version} does not restore`, () => 
     assert.match(plan.streams[0].error?.message ?? '', text);
   }
 
-  async function assertRestored(request: RestoreRequest): Promise<void> {
+  async function assertRestored(request: ReplaceRequest): Promise<void> {
     const { result } = await runRestore(request);
     const [restored] = result.streams;
     assert.deepEqual([restored?.outcome, restored?.differences], ['restored', []], restored?.error?.message);
