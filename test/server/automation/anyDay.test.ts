@@ -20,7 +20,7 @@ describe('the backups of an earlier day', () => {
     }, history);
     return { set: await site.backUp(), evening: new Date().toISOString() };
   }
-  const readOutput = async (...args: string[]) => (await site.startTool(...args).ended).out;
+  const readOutput = async (...args: string[]) => (await site.runUnchecked(...args)).out;
   const readHistory = (exitCode: number, ...args: string[]) =>
     site.runForResult<EntryHistory>(exitCode, 'get', 'latest', 'CONFIG', 'url', '--history', ...args);
 
@@ -114,7 +114,7 @@ describe('the backups of an earlier day', () => {
   it('are named if the latest one lacks values from the time of --until @quick', async () => {
     const { set, evening } = await passDay({ a: '1', b: '1', c: '1' });
     await passDay({ b: '2', c: '2' });
-    const { exitCode, out, output } = await site.startTool('messages', 'latest', 'KV_CONFIG', '--until', evening).ended;
+    const { exitCode, out, output } = await site.runUnchecked('messages', 'latest', 'KV_CONFIG', '--until', evening);
     assert.deepEqual([exitCode, out.split('\n').length - 1], [3, 1]);
     assert.ok(output.includes(`The backup ${basename(set)} has selected messages`));
     await site.run(0, 'messages', 'latest', 'KV_CONFIG', '--until', evening, '--subject', '$KV.CONFIG.a');

@@ -12,7 +12,7 @@ describe('the source latest', () => {
 
   /** Returns the number of messages that the tool prints, and the set that it names on standard error. */
   async function readLatest(): Promise<[number, string | undefined]> {
-    const { exitCode, out, output } = await site.startTool('messages', 'latest', 'ORDERS').ended;
+    const { exitCode, out, output } = await site.runUnchecked('messages', 'latest', 'ORDERS');
     assert.equal(exitCode, 0, output);
     return [out.split('\n').length - 1, /The latest backup is (.*)/.exec(output.slice(out.length))?.[1]];
   }

@@ -15,7 +15,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 const version = natsServerVersions.at(-1) ?? '';
 
 describe('an unusable temporary folder', () => {
-  const { folder, env, start, run, runWithJson } = useTool();
+  const { folder, env, runUnchecked, run, runWithJson } = useTool();
   const s3 = useS3Server();
   let server: NatsServer;
   let remote: string[];
@@ -46,7 +46,7 @@ describe('an unusable temporary folder', () => {
     env['TMPDIR'] = temporaryFolder;
     const problems: string[] = [];
     const check = async (...args: string[]) => {
-      const { code, out, log } = await start(...args).ended;
+      const { code, out, log } = await runUnchecked(...args);
       if (!(code === 1 || code === 3) || !/TMPDIR/.test(out + log))
         problems.push(`${args.join(' ')} exited with ${code}: ${out}${log}`);
     };

@@ -41,7 +41,7 @@ describe('a restore without a source', () => {
     }
 
     it('restores the latest messages after a backup of the empty account', async () => {
-      await site.startTool('backup').ended;
+      await site.runUnchecked('backup');
       await site.run(3, 'restore', '--yes');
       assert.deepEqual(await site.countMessages(), { ORDERS: 3000 });
     });
@@ -91,7 +91,7 @@ describe('a restore without a source', () => {
 
     it('is incomplete and reports the reset, as status does', async () => {
       await site.wipe();
-      assert.match((await site.startTool('status').ended).output, /ORDERS: It lost data/);
+      assert.match((await site.runUnchecked('status')).output, /ORDERS: It lost data/);
       assert.match(await site.run(3, 'restore', '--yes'), /ORDERS lost data.* no good backup from before the loss/);
     });
 
@@ -137,7 +137,7 @@ describe('a restore without a source', () => {
     await publishAndBackUp(5);
     rmSync(join(damaged, 'data', 'ORDERS'), { recursive: true });
     await site.wipe();
-    await site.startTool('restore', '--before', time, '--yes').ended;
+    await site.runUnchecked('restore', '--before', time, '--yes');
     assert.deepEqual(await site.countMessages(), { ORDERS: 10 });
   });
 

@@ -146,7 +146,7 @@ for (const version of natsServerVersions) {
       await site.backUp();
       await site.compact('KV_A');
       assert.deepEqual(await site.countMessages(), { KV_A: 20 });
-      assert.doesNotMatch((await site.startTool('assess').ended).output, /lost data|data loss/i);
+      assert.doesNotMatch((await site.runUnchecked('assess')).output, /lost data|data loss/i);
       await assertQuiet();
     });
 

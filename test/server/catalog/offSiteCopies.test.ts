@@ -74,7 +74,7 @@ describe('an off-site copy of a location', () => {
   it('receives the finding of a backup of the empty account from the copy command', async () => {
     const set = await site.backUp();
     await site.wipe();
-    await site.startTool('backup').ended;
+    await site.runUnchecked('backup');
     await copyWithTool(set);
     assert.match(await site.run(7, 'status', ...offSite), /2 streams with data loss/);
   });

@@ -193,7 +193,7 @@ describe('the output of nightly backups', () => {
       ['drift', set],
       ['apply', set, '--dry-run'],
     ]) {
-      const { exitCode, output } = await site.startTool(...args).ended;
+      const { exitCode, output } = await site.runUnchecked(...args);
       assert.notEqual(exitCode, 0);
       assert.match(output, /required API level: 99/);
       assert.doesNotMatch(output, /(Start|Recover) its servers/);

@@ -89,7 +89,7 @@ describe('the command-line tool after a server has lost its disk', () => {
 
   it('reports the lost streams of every job if the jobs are split', async () => {
     const runJobs = async () => {
-      await site.startTool('backup', '--stream', 'PAY*').ended;
+      await site.runUnchecked('backup', '--stream', 'PAY*');
       await site.backUp('--exclude', 'PAY*');
     };
     await runJobs();

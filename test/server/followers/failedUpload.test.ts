@@ -18,7 +18,7 @@ describe(`the rollback of a repair whose upload could be read on nats-server ${n
   const rollbacks = {
     'a failure': async () => {
       const purge = () => withClient(site.url(), (_, jsm) => jsm.streams.purge('ORDERS'));
-      const repair = site.start(['repair'], (step) => (step === 'directly after the upload' ? purge() : undefined));
+      const repair = site.startHeld(['repair'], (step) => (step === 'directly after the upload' ? purge() : undefined));
       assert.match((await repair.ended).out, /rolled back to/);
     },
     'a kill': async () => {
@@ -70,7 +70,7 @@ function useFailingUpload(version: string, replicas: number, command: string, ex
   /** Deletes the upload and its repetition before they are opened, as some applications do. */
   async function fail(beforeDeletion?: () => Promise<unknown>): Promise<string> {
     let deletions = 0;
-    const run = site.start([command], async (step) => {
+    const run = site.startHeld([command], async (step) => {
       if (step !== 'directly after the upload') return;
       await beforeDeletion?.();
       await remove('ORDERS');

@@ -75,7 +75,7 @@ describe(`a stream that sources a restored origin on nats-server ${newestVersion
   const site = useFollowedStream(newestVersion, 1);
   const deleteWorker = () => withClient(site.url(), (_, jsm) => jsm.consumers.delete('ORDERS', 'worker'));
   const runWithLostWorker = (command: string[]) =>
-    site.start(command, (step) => (step === 'directly after the upload' ? deleteWorker() : undefined)).ended;
+    site.startHeld(command, (step) => (step === 'directly after the upload' ? deleteWorker() : undefined)).ended;
 
   it('repeats nothing after the rollback of a merge', async () => {
     await site.create(RetentionPolicy.Interest);
@@ -108,7 +108,7 @@ describe(`a stream that sources a restored origin on nats-server ${newestVersion
       starts.push(await readStart());
       await withClient(site.url(), (_, jsm) => jsm.streams.add({ name: 'OTHER', subjects }));
     };
-    const { out } = await site.start(['repair', '--stream', 'ORDERS'], (step, traffic) =>
+    const { out } = await site.startHeld(['repair', '--stream', 'ORDERS'], (step, traffic) =>
       step === 'before the upload' ? takeSubjects(traffic) : undefined,
     ).ended;
     assert.deepEqual([...starts, await readStart()], [31, undefined], out);

@@ -59,7 +59,7 @@ for (const version of [newestV1Version, newestVersion])
 
       it(`may reset that consumer before an interest stream is compared${matrixUnless(replicas === 1)}`, async () => {
         await site.copyPastBackup(RetentionPolicy.Interest);
-        const { code, out, log } = await site.start(replaceCommand, (step) =>
+        const { code, out, log } = await site.startHeld(replaceCommand, (step) =>
           step === 'directly after the upload' ? awaitConnection(site.url(), ['ARCHIVE']) : undefined,
         ).ended;
         assert.equal(code, 0, out + log);

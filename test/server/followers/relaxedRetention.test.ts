@@ -26,13 +26,13 @@ describe(`the upload of a followed interest stream with limits retention to nats
 
   it('keeps the messages of a missing consumer until the user confirms their number @quick', async () => {
     const deleteWorker = () => withClient(site.url(), (_, jsm) => jsm.consumers.delete('ORDERS', 'worker'));
-    const { code, out } = await site.start(await site.prepare('restore'), (step) =>
+    const { code, out } = await site.startHeld(await site.prepare('restore'), (step) =>
       step === 'directly after the upload' ? deleteWorker() : undefined,
     ).ended;
     assert.equal(code, 3, out);
     assert.match(out, /interest retention would delete their messages: worker\./);
 
-    const refused = await site.tool.start(...finish, '--yes', ...site.target()).ended;
+    const refused = await site.tool.runUnchecked(...finish, '--yes', ...site.target());
     assert.notEqual(refused.code, 0);
     assert.match(refused.out + refused.log, /Interest retention deletes (up to )?10 messages/);
     assert.deepEqual(await readState(), ['limits', backlog.length]);

@@ -13,8 +13,8 @@ describe('restore --existing merge', () => {
   const merge = (...args: string[]) =>
     site.run(0, 'restore', ...args, '--existing', 'merge', '--confirm', 'ORDERS', '--yes');
   const isLossOpen = async () => {
-    await site.startTool('backup').ended;
-    return (await site.startTool('status').ended).exitCode !== 0;
+    await site.runUnchecked('backup');
+    return (await site.runUnchecked('status')).exitCode !== 0;
   };
 
   it('closes a recorded loss only once everything has returned', async () => {

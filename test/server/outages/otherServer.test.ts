@@ -40,7 +40,7 @@ function useWholeAccountReplace(version: string) {
     async replace(request: RegExp, fault: () => unknown): Promise<{ code: number | null; out: string; log: string }> {
       let caused: Promise<unknown> | undefined;
       hold = (text) => (request.test(text) ? (caused ??= Promise.resolve(fault())) : caused);
-      const output = await tool.start('restore', '--existing', 'replace', ...approval).ended;
+      const output = await tool.runUnchecked('restore', '--existing', 'replace', ...approval);
       assert.ok(caused, output.out + output.log);
       return output;
     },

@@ -52,7 +52,7 @@ describe('the reads of a backup', () => {
     assert.match(out + log, /different server/);
   });
 
-  it('are repeated if the link drops at the first read of a named stream @quick', async () => {
+  it('are repeated if the link drops at the first read of a named stream', async () => {
     faults.set('STREAM.INFO', () => relay.dropConnections());
     const request = backupRequest(plainSettings(relay.url), tool.folder('sets'), { streams: ['ORDERS'] });
     assert.equal((await runBackup(request)).result.streams[0]?.outcome, 'backedUp');
@@ -64,7 +64,7 @@ describe('the reads of a backup', () => {
       relay.redirect(new URL(other).host);
       relay.dropConnections();
     });
-    const { out } = await tool.start('backup', '--json').ended;
+    const { out } = await tool.runUnchecked('backup', '--json');
     assert.equal((JSON.parse(out) as { result: { resets?: unknown } }).result.resets, undefined, out);
   });
 });

@@ -18,7 +18,7 @@ type Assessed = RecoveryReport & { steps: RunbookStep[] };
 
 for (const version of natsServerVersions.slice(-2)) {
   describe(`the interest streams of a replaced server on nats-server ${version} @versions`, () => {
-    const { folder, env, run, start, runWithJson } = useTool();
+    const { folder, env, run, runUnchecked, runWithJson } = useTool();
     const prod = ['--context', 'prod'];
     const assessArguments = ['assess', ...prod, '--system-context', 'system'];
     let cluster: InterestCluster;
@@ -199,7 +199,7 @@ for (const version of natsServerVersions.slice(-2)) {
       let isScaled = false;
       const scaling = cluster.scale(cluster.streams, 3).finally(() => (isScaled = true));
       for (let runsAfterward = 0; runsAfterward < 3; runsAfterward += Number(isScaled))
-        assert.doesNotMatch((await start(...assessArguments, '--json').ended).out, /shortReplica/);
+        assert.doesNotMatch((await runUnchecked(...assessArguments, '--json')).out, /shortReplica/);
       await scaling;
       await assess(0);
       assert.doesNotMatch((await run(0, 'backup', ...prod)).out, /may lack messages/);

@@ -240,7 +240,7 @@ eachCluster('an interest stream whose consumer awaits more messages than its lea
     writeContextFiles(tool.folder(), { test: { url: (await startRelay()).url } });
     const common = ['--directory', temp('sets'), '--context', 'test', '--yes', '--confirm', name];
     const assertStopped = async (...command: string[]) => {
-      const { code, out, log } = await tool.start(...command, ...common).ended;
+      const { code, out, log } = await tool.runUnchecked(...command, ...common);
       assert.notEqual(code, 0);
       assert.ok(
         (out + log).includes(`nats stream cluster step-down TOOL --preferred ${consumerLeader} --context test`),

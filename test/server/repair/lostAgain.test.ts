@@ -17,7 +17,7 @@ describe(`a stream that is emptied directly after its repair on nats-server ${ne
       await site.createBacklog();
       await site.tool.run(0, 'backup', ...site.target());
       await startOver();
-      const { code, out } = await site.start(['repair'], (step) =>
+      const { code, out } = await site.startHeld(['repair'], (step) =>
         step === 'before the fence is deleted' ? empty() : undefined,
       ).ended;
       assert.equal(code, 3, out);

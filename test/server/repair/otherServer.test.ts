@@ -52,7 +52,7 @@ describe('a context that leads to another server', () => {
 
       connectTo(other);
       const repair = () => own.run(3, ...repairAll, ...(sharesPort ? [] : ['--dry-run']));
-      const live = [await repair(), (await own.startTool('assess').ended).output];
+      const live = [await repair(), (await own.runUnchecked('assess')).output];
       const recorded = [await own.run(0, 'backup'), await own.run(7, 'status')];
       live.push(await repair());
       for (const output of sharesPort ? [...live, ...recorded] : recorded) {
@@ -280,7 +280,7 @@ describe('a context that leads to another server', () => {
         if (!isEmpty) await site.create('SENSORS', 5);
         await site.backUp('--js-domain', 'hub');
         const reports = [
-          (await site.startTool('backup', '--js-domain', 'leaf').ended).output,
+          (await site.runUnchecked('backup', '--js-domain', 'leaf')).output,
           await site.run(7, 'status'),
         ];
         const refusal = await site.run(3, ...repairAll, '--js-domain', 'leaf');
@@ -329,7 +329,7 @@ describe('a context that leads to another server', () => {
     connectTo(other);
     assert.match(await own.run(3, ...repairAll), /looks like another server/);
     assert.deepEqual(await other.countMessages(), { ORDERS: 200 });
-    const { output } = await own.startTool('assess').ended;
+    const { output } = await own.runUnchecked('assess');
     assert.match(output, /ORDERS +backup mismatch.*\s+OWN +backup mismatch/);
     await own.backUp();
     connectTo(own);

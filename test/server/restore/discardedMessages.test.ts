@@ -23,7 +23,7 @@ describe(`the comparison of an interest stream whose consumer needs only some su
         const consumer = await js.consumers.get('ORDERS', 'worker');
         for (let index = 0; index < consumed; index++) await (await consumer.next())?.ackAck();
       });
-    return await site.start(['restore'], (step) => (step === 'directly after the upload' ? interfere() : undefined))
+    return await site.startHeld(['restore'], (step) => (step === 'directly after the upload' ? interfere() : undefined))
       .ended;
   }
 

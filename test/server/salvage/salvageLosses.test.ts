@@ -48,7 +48,7 @@ for (const version of natsServerVersions) {
     });
 
     it('reports no loss of the blocks that a limit has removed from the start', async () => {
-      const { out } = await site.startTool('salvage', await copyKilledStore(80), '--json').ended;
+      const { out } = await site.runUnchecked('salvage', await copyKilledStore(80), '--json');
       const { result } = JSON.parse(out) as { result: SalvageResult };
       assert.deepEqual([result.streams[0]?.lostSequences, result.isClusterMember], [[], undefined]);
       assert.doesNotMatch(await site.run(0, 'list'), /incomplete/);

@@ -169,6 +169,12 @@ export function useSwapSite(
     },
 
     /** Starts the tool, and holds it at its steps. */
+    startHeld(args: string[], onStep: StepHandler) {
+      const reached = site.holdAtSteps(onStep);
+      return { reached, ended: tool.runUnchecked(...approved(args)).finally(() => (hold = undefined)) };
+    },
+
+    /** Works like `startHeld`, in a process that the test can signal. */
     start(args: string[], onStep: StepHandler) {
       const reached = site.holdAtSteps(onStep);
       const { child, ended } = tool.start(...approved(args));

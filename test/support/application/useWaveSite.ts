@@ -83,7 +83,9 @@ export function useWaveSite(
       command = ['repair'],
     ) {
       const confirmations = names.flatMap((name) => ['--confirm', name]);
-      const { child, ended } = tool.start(...command, '--server', relay.url, ...location(), '--yes', ...confirmations);
+      const args = [...command, '--server', relay.url, ...location(), '--yes', ...confirmations];
+      const started = onTraffic && tool.start(...args);
+      const ended = started?.ended ?? tool.runUnchecked(...args);
       const fenceCounts = new Map<string, number>();
       const countFences = async (uploads: string[]) => {
         const { length } = (await jsm.streams.names().next()).filter((name) => name.includes('_FENCE_'));
@@ -91,7 +93,7 @@ export function useWaveSite(
       };
       hold = (text) => {
         const uploads = [...text.matchAll(uploadRequest)].map(([, name = '']) => name);
-        return onTraffic?.(text, child) ?? (uploads.length > 0 ? countFences(uploads) : undefined);
+        return (started && onTraffic?.(text, started.child)) ?? (uploads.length > 0 ? countFences(uploads) : undefined);
       };
       const { code, out, log } = await ended;
       hold = undefined;

@@ -16,10 +16,10 @@ export function useWipedServer(options: () => NatsServerOptions) {
 
   /** Runs a command, and runs it again with the approval that it asks for. */
   async function runApproved(args: string[]): Promise<{ code: number | null; output: string }> {
-    const first = await tool.start(...args).ended;
+    const first = await tool.runUnchecked(...args);
     const approval = /To proceed, add (--.*)$/m.exec(first.out + first.log)?.[1];
     const { code, out, log } =
-      approval === undefined ? first : await tool.start(...args, ...splitWords(approval)).ended;
+      approval === undefined ? first : await tool.runUnchecked(...args, ...splitWords(approval));
     return { code, output: out + log };
   }
 

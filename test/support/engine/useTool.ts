@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { PlainError, RunReport } from '../../../src/engine';
 import { useTempDir } from '../disk/tempDir';
+import { canUseToolHost, runInToolHost, type ToolRun } from '../reuse/runInToolHost';
 import { repositoryRoot } from '../servers/tools';
 
 export const toolFile = join(repositoryRoot, 'dist', 'cli.js');
@@ -17,10 +18,18 @@ export function buildToolEnv(home: string): NodeJS.ProcessEnv {
   return { ...compileCacheEnv, XDG_CONFIG_HOME: home, HOME: home, PATH: process.env['PATH'] };
 }
 
+/** Starts the tool in a new process, for a test that sends it signals or reads its output early. */
 export function startTool(args: readonly string[], cwd: string, env: NodeJS.ProcessEnv, file = toolFile) {
   const child = spawn(process.execPath, [file, ...args], { cwd, env });
   const ended = Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
   return { child, ended: ended.then(([out, log]) => ({ code: child.exitCode, out, log })) };
+}
+
+/** Runs the tool to its end, in a reused process if possible. */
+export async function runTool(args: readonly string[], cwd: string, env: NodeJS.ProcessEnv): Promise<ToolRun> {
+  return await (canUseToolHost(env)
+    ? runInToolHost({ file: toolFile, args, cwd, env })
+    : startTool(args, cwd, env).ended);
 }
 
 /**
@@ -36,8 +45,9 @@ export function useTool() {
   });
 
   const start = (...args: string[]) => startTool(args, folder(), env);
+  const runUnchecked = (...args: string[]) => runTool(args, folder(), env);
   const run = async (exitCode: number, ...args: string[]) => {
-    const { code, out, log } = await start(...args).ended;
+    const { code, out, log } = await runUnchecked(...args);
     assert.equal(code, exitCode, out + log);
     return { out, log };
   };
@@ -47,5 +57,5 @@ export function useTool() {
     assert.equal(printed.exitCode, exitCode);
     return printed;
   };
-  return { folder, env, start, run, runWithJson };
+  return { folder, env, start, runUnchecked, run, runWithJson };
 }

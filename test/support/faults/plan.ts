@@ -65,6 +65,10 @@ export function setFaultPlan(plan: FaultPlan | undefined): void {
   setEnvironmentData(environmentDataKey, plan);
 }
 
+export function readFaultPlan(): FaultPlan | undefined {
+  return getEnvironmentData(environmentDataKey) as FaultPlan | undefined;
+}
+
 /** Name and target of the last call that was counted on this thread. */
 let lastCallKey = '';
 
@@ -73,7 +77,7 @@ export function matchFault(
   call: string,
   location: string | number,
 ): { effect: FaultEffect; state: SharedFaultState } | undefined {
-  const plan = getEnvironmentData(environmentDataKey) as FaultPlan | undefined;
+  const plan = readFaultPlan();
   if (plan === undefined || !plan.calls.includes(call) || !matchesTarget(plan.place, location)) return undefined;
   const state = new SharedFaultState(plan.shared);
   const callKey = `${call} ${location}`;

@@ -93,14 +93,14 @@ export class ToolDriver implements HistoryDriver {
   }
 
   async backUp({ streams, exclude, expectResets, incremental }: BackupJob): Promise<string | undefined> {
-    const { exitCode, out, output } = await this.site.startTool(
+    const { exitCode, out, output } = await this.site.runUnchecked(
       'backup',
       ...repeatFlag('--stream', streams),
       ...repeatFlag('--exclude', exclude),
       ...repeatFlag('--expect-resets', expectResets),
       ...(incremental ? ['--incremental'] : []),
       '--json',
-    ).ended;
+    );
     const directory = (JSON.parse(out) as { result?: BackupResult }).result?.directory;
     if (directory === undefined) return undefined;
     assert.equal(exitCode, 0, output);
@@ -143,7 +143,7 @@ export class ToolDriver implements HistoryDriver {
   }
 
   async acceptReset(stream: string): Promise<boolean> {
-    const { out, output } = await this.site.startTool('status', '--accept-reset', stream, '--json').ended;
+    const { out, output } = await this.site.runUnchecked('status', '--accept-reset', stream, '--json');
     const { result } = JSON.parse(out) as { result?: BackupStatus };
     if (result === undefined) assert.match(output, /no open data loss/);
     return result !== undefined;
@@ -157,12 +157,12 @@ export class ToolDriver implements HistoryDriver {
 
   /** Also runs the restore, and checks that each stream arrives with the messages of the set that the plan names. */
   async planDefaultRestore(location: LocationName, { before, exclude }: RestoreOptions = {}): Promise<RestoreOutcome> {
-    const { exitCode, out, output } = await this.site.startTool(
+    const { exitCode, out, output } = await this.site.runUnchecked(
       'restore',
       ...repeatFlag('--before', before === undefined ? [] : [before]),
       ...repeatFlag('--exclude', exclude),
       ...['--directory', locations[location], '--server', this.scratch.url, '--yes', '--json'],
-    ).ended;
+    );
     const { details, summary, nextSteps = [], result } = JSON.parse(out) as PrintedRestore;
     const restored = await this.site.countMessages(this.scratch);
     const sources = new Map<string, string>();
@@ -181,7 +181,7 @@ export class ToolDriver implements HistoryDriver {
   async repair(streams?: string[]): Promise<StreamRepair[]> {
     const confirmations = repeatFlag('--confirm', Object.keys(await this.site.countMessages()));
     const args = ['repair', ...repeatFlag('--stream', streams), ...confirmations, '--yes', '--json'];
-    const { out, output } = await this.site.startTool(...args).ended;
+    const { out, output } = await this.site.runUnchecked(...args);
     return ((JSON.parse(out) as { result?: RepairResult }).result ?? assert.fail(output)).plan;
   }
 
@@ -199,7 +199,7 @@ export class ToolDriver implements HistoryDriver {
   }
 
   async readStatus(location: LocationName): Promise<{ exitCode: number; output: string }> {
-    return await this.site.startTool('status', '--directory', locations[location]).ended;
+    return await this.site.runUnchecked('status', '--directory', locations[location]);
   }
 
   listSets(location: LocationName): Promise<string[]> {

@@ -1,6 +1,4 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import {
   cpSync,
   existsSync,
@@ -13,10 +11,10 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { AckPolicy, type StreamConfig } from 'nats';
 import type { BackupResult } from '../../../src/engine';
-import { compileCacheEnv, toolFile } from '../engine/useTool';
+import { compileCacheEnv, runTool, startTool } from '../engine/useTool';
+import type { ToolRun } from '../reuse/runInToolHost';
 import { eventually } from '../eventually';
 import { startNatsServer, type NatsServer } from '../servers/natsServer';
 import { firstBlockOf } from '../servers/streamFolderOf';
@@ -200,21 +198,23 @@ export class ToolSite {
   }
 
   startTool(...args: string[]) {
-    const env = { ...compileCacheEnv, XDG_CONFIG_HOME: this.folder, HOME: this.folder, NATS_CONTEXT: 'prod' };
-    const child = spawn(process.execPath, [toolFile, ...args], { cwd: this.folder, env });
-    const streams = Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
-    return { child, ended: streams.then(([out, log]) => ({ exitCode: child.exitCode ?? -1, out, output: out + log })) };
+    const { child, ended } = startTool(args, this.folder, this.env);
+    return { child, ended: ended.then(joinOutput) };
+  }
+
+  async runUnchecked(...args: string[]) {
+    return joinOutput(await runTool(args, this.folder, this.env));
   }
 
   /** Runs the tool, checks its exit code, and returns everything that it printed. */
   async run(expectedCode: number, ...args: string[]): Promise<string> {
-    const { exitCode, output } = await this.startTool(...args).ended;
+    const { exitCode, output } = await this.runUnchecked(...args);
     assert.equal(exitCode, expectedCode, `${args.join(' ')} exited with ${exitCode}:\n${output}`);
     return output;
   }
 
   async runForResult<Result>(expectedCode: number, ...args: string[]): Promise<Result> {
-    const { exitCode, out, output } = await this.startTool(...args, '--json').ended;
+    const { exitCode, out, output } = await this.runUnchecked(...args, '--json');
     assert.equal(exitCode, expectedCode, `${args.join(' ')} exited with ${exitCode}:\n${output}`);
     return (JSON.parse(out) as { result: Result }).result;
   }
@@ -243,6 +243,10 @@ export class ToolSite {
     cpSync(set, join(this.folder, location, 'prod', basename(set)), { recursive: true, preserveTimestamps: true });
   }
 
+  private get env(): NodeJS.ProcessEnv {
+    return { ...compileCacheEnv, XDG_CONFIG_HOME: this.folder, HOME: this.folder, NATS_CONTEXT: 'prod' };
+  }
+
   private own(server: NatsServer): NatsServer {
     this.servers.push(server);
     return server;
@@ -254,6 +258,10 @@ export function useToolSite(assign: (site: ToolSite) => void, version?: string):
   let site: ToolSite | undefined;
   beforeEach(async () => assign((site = await ToolSite.start(version))));
   afterEach(() => site?.stop());
+}
+
+function joinOutput({ code, out, log }: ToolRun) {
+  return { exitCode: code ?? -1, out, output: out + log };
 }
 
 /** Returns the arguments of the first command line in the tool's output that contains `part`. */

@@ -103,7 +103,7 @@ for (const [version, replicas] of [
         const app = await site.startApplication('only retries', true);
         await app.ledger.awaitWrites(2);
 
-        const { reached, ended } = site.start(site.command(), () => undefined);
+        const { reached, ended } = site.startHeld(site.command(), () => undefined);
         const { code, out, log } = await ended;
         if (refusal) {
           assert.match(out, refusal);

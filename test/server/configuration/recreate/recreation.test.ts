@@ -48,7 +48,7 @@ describe('the recreation of a stream', () => {
     await site.assertOpen();
   });
 
-  it('uses one swap for the stream and its consumer, and then changes the subjects @quick', async () => {
+  it('uses one swap for the stream and its consumer, and then changes the subjects', async () => {
     await site.edit({ stream: { ...asQueue.stream, subjects: ['ORDERS.*', 'more'] }, consumer: { max_waiting: 7 } });
     assert.equal((await site.run(0, ...site.command())).out.match(/Its safety backup is/g)?.length, 1);
     await site.tool.run(0, 'drift', site.files(), ...site.target());
@@ -116,7 +116,7 @@ describe('the recreation of a stream', () => {
 
   it('is rolled back if a consumer does not keep its position', async () => {
     const disturb = () => connect((_, jsm) => jsm.consumers.delete('ORDERS', 'worker'));
-    const { code, out } = await site.start(site.command(), (step) =>
+    const { code, out } = await site.startHeld(site.command(), (step) =>
       step === 'directly after the upload' ? disturb() : undefined,
     ).ended;
     assert.deepEqual([code, await readRetention(), (await site.readWorker()).num_pending], [3, 'limits', 10], out);

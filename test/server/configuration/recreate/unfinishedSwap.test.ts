@@ -89,7 +89,7 @@ describe('a killed recreation', () => {
         ['drift', site.files(), '--stream', 'ORDERS'],
         ['assess'],
       ]) {
-        const { code, out } = await tool.start(...command, ...site.target()).ended;
+        const { code, out } = await tool.runUnchecked(...command, ...site.target());
         assert.notEqual(code, 0, out);
         assert.ok(out.includes(`An operation on stream ORDERS, run on ${hostname()}, did not finish.`), out);
         assert.doesNotMatch(out, /lost data|data loss|no longer exist|only in the files/);

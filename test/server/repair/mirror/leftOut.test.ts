@@ -81,7 +81,7 @@ describe(`a mirror that a repair leaves out, on nats-server ${newestVersion}`, (
     await site.awaitMirror(await count(gap));
     await site.recreate(origin);
     await eventually(async () => {
-      const { out } = await site.tool.start('assess', ...site.target()).ended;
+      const { out } = await site.tool.runUnchecked('assess', ...site.target());
       assert.match(out, /restore --from-mirror COPY/);
     });
     assert.match(await site.repair(), /Mirror COPY .* has counters/);
@@ -111,7 +111,7 @@ describe(`a mirror that a repair leaves out, on nats-server ${newestVersion}`, (
     assert.deepEqual(await site.payloads(), saved);
   });
 
-  it('is not read if the stream continues its backup @quick', async () => {
+  it('is not read if the stream continues its backup', async () => {
     await site.createGap();
     await site.purge(saved.length + 1);
     assert.doesNotMatch(await site.repair(0, ...asNarrowUser), /Mirror COPY/);

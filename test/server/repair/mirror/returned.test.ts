@@ -11,7 +11,7 @@ eachServerTiered('the repair of a stream whose mirror has later messages than it
   it('brings them back into a purged stream, as assess advises @quick', async () => {
     await site.createGap();
     await site.purge();
-    const { out } = await site.tool.start('assess', ...site.target()).ended;
+    const { out } = await site.tool.runUnchecked('assess', ...site.target());
     assert.match(out, /jetstream-backup repair/);
     assert.doesNotMatch(out, /--from-mirror/);
     const output = await site.repair();
@@ -30,7 +30,7 @@ eachServerTiered('the repair of a stream whose mirror has later messages than it
     it(`brings them back into a stream that is ${state}`, async () => {
       await site.createGap();
       await lose();
-      const { out } = await site.tool.start('assess', ...site.target()).ended;
+      const { out } = await site.tool.runUnchecked('assess', ...site.target());
       assert.doesNotMatch(out, /--from-mirror/);
       assert.match(out, /A repair also brings back the later messages that mirror COPY has/);
       const output = await site.repair();

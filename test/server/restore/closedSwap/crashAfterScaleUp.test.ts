@@ -20,7 +20,7 @@ for (const version of ['2.12.15', newestV1Version])
       await deleteStream(site.url(), 'ORDERS');
       let receiver: string | undefined;
       const readReceiver = async () => (receiver = (await site.readInfo()).cluster?.leader);
-      const { ended } = site.start(['repair', '--stream', 'ORDERS'], (step) =>
+      const { ended } = site.startHeld(['repair', '--stream', 'ORDERS'], (step) =>
         step === 'before the replication' ? readReceiver() : undefined,
       );
       const { code, out, log } = await ended;

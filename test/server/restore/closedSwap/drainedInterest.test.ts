@@ -72,7 +72,7 @@ for (const version of ['2.12.15', newestV1Version])
       const drained = ['A', 'B', 'C', 'D', 'E'];
       const names = [...drained, 'ORDERS'];
       await backUpStreams(names, drained);
-      const { reached, ended } = site.start(['restore', '--replicas', '3'], (step) =>
+      const { reached, ended } = site.startHeld(['restore', '--replicas', '3'], (step) =>
         step === 'before the replication' ? drainBacklog(site.url(), 'ORDERS', 'worker', backlog.length) : undefined,
       );
       const { code, out, log } = await ended;
@@ -88,7 +88,7 @@ for (const version of ['2.12.15', newestV1Version])
       await site.tool.run(0, 'backup', ...site.target());
       await deleteStream(site.url(), 'ORDERS');
       const app = await site.startApplication('declares its consumer again');
-      const { reached, ended } = site.start(['repair', '--stream', 'ORDERS'], () => app.interfere());
+      const { reached, ended } = site.startHeld(['repair', '--stream', 'ORDERS'], () => app.interfere());
       const { code, out, log } = await ended;
       assert.equal(code, 0, out + log);
       assert.ok(reached.has('before the replication'), 'the stream was not scaled up');

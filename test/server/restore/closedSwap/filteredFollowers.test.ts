@@ -29,7 +29,7 @@ function useFilteredMirror(version: string, replicas: number, serverConfig?: str
     site,
     /** Starts a restore, which continues after its upload only once the mirror has copied everything. */
     startRestore: () =>
-      site.start(restore, (step) => (step === 'directly after the upload' ? awaitAllCopies() : undefined)).ended,
+      site.startHeld(restore, (step) => (step === 'directly after the upload' ? awaitAllCopies() : undefined)).ended,
 
     /** Backs up the mirror ORDERS with its backlog, and deletes it. Its origin then gets mostly messages that no consumer needs. */
     async loseMirror(limits: Partial<StreamConfig>) {

@@ -30,7 +30,7 @@ for (const { version, replicas } of swapServers) {
 
     async function assertSurvives(app: DeclaringApplication, command: string[]) {
       const listRepeats = app.watchForRepeats(history);
-      const { reached, ended } = site.start(command, () => app.interfere());
+      const { reached, ended } = site.startHeld(command, () => app.interfere());
       const { code, out, log } = await ended;
       assert.equal(code, 0, out + log);
       assert.ok(reached.has('in the middle of the upload'));
@@ -84,7 +84,7 @@ describe('a plain restore', () => {
           const worker = await nc.jetstream().consumers.get('ORDERS', 'worker');
           for await (const message of await worker.fetch({ max_messages: 30 })) message.ack();
         });
-      const { code, out } = await site.start(['restore'], (step) =>
+      const { code, out } = await site.startHeld(['restore'], (step) =>
         step === 'before the comparison' ? restart() : undefined,
       ).ended;
       assert.equal(code, 3, out);
@@ -101,7 +101,7 @@ describe('a consumer with the deliver policy new that is declared on a cluster o
       await site.loseBacklog({ retention });
       await deleteStream(site.url(), 'ORDERS');
       const app = await site.startApplication('declares its consumer again');
-      const { code, out, log } = await site.start(['repair', '--stream', 'ORDERS'], () => app.interfere()).ended;
+      const { code, out, log } = await site.startHeld(['repair', '--stream', 'ORDERS'], () => app.interfere()).ended;
       assert.match(out, /Stop the applications that use ORDERS first, .* skips or repeats messages/);
       if (code === 0) assert.deepEqual(await app.listUndelivered(backlog), []);
       else assert.match(out, /ORDERS: (consumer worker|messages is 0 instead of 10)/, out + log);
@@ -126,7 +126,7 @@ for (const [version, resetStep] of [
           await jsm.consumers.delete('ORDERS', 'worker');
           await jsm.consumers.add('ORDERS', config);
         });
-      const { code, out, log } = await site.start(['repair', '--stream', 'ORDERS'], (step) =>
+      const { code, out, log } = await site.startHeld(['repair', '--stream', 'ORDERS'], (step) =>
         step === resetStep ? reset() : undefined,
       ).ended;
       assert.equal(code, 0, out + log);

@@ -194,10 +194,9 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
         }
       });
     }
-    const quick = version === newestV1Version ? ' @quick' : '';
 
-    it(`gets all replicas, and so does a new one${quick}`, async () => {
-      const { code, out } = await site.start(restore, (step) =>
+    it('gets all replicas, and so does a new one', async () => {
+      const { code, out } = await site.startHeld(restore, (step) =>
         step === 'directly after the upload'
           ? awaitConsumer().then(() => Promise.all([declare(), declare('new')]))
           : undefined,
@@ -207,7 +206,7 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
     });
 
     it('gets all replicas if that happens directly before the retention changes', async () => {
-      const { code, out } = await site.start(restore, (step) =>
+      const { code, out } = await site.startHeld(restore, (step) =>
         step === 'before the retention is set back' ? declare() : undefined,
       ).ended;
       assert.equal(code, 0, out);
@@ -231,7 +230,7 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
 
     for (const drop of ['before the hold', 'before the hold is released'] as const)
       it(`gets all replicas if the link drops ${drop}`, async () => {
-        const { reached, ended } = site.start(restore, (step) => {
+        const { reached, ended } = site.startHeld(restore, (step) => {
           if (step !== drop) return undefined;
           site.dropLink();
           return new Promise(() => undefined);
@@ -266,7 +265,7 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
       });
 
     it('keeps its backlog, without that retention, if max_consumers has no room for the hold', async () => {
-      const { code, out } = await site.start([...restore, '--config', '{"max_consumers":2}'], (step) =>
+      const { code, out } = await site.startHeld([...restore, '--config', '{"max_consumers":2}'], (step) =>
         step === 'before the retention is set back' ? declare() : undefined,
       ).ended;
       assert.equal(code, 0, out);
@@ -282,7 +281,7 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
     });
 
     it('keeps that retention until a resolution can create the hold, if a new consumer takes its room', async () => {
-      const { code, out } = await site.start([...restore, '--config', '{"max_consumers":3}'], (step) =>
+      const { code, out } = await site.startHeld([...restore, '--config', '{"max_consumers":3}'], (step) =>
         step === 'directly after the upload' ? awaitConsumer().then(() => declare('new')) : undefined,
       ).ended;
       assert.equal(code, 3, out);

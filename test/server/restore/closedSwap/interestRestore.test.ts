@@ -92,7 +92,7 @@ describe(`a plain restore of an interest stream on nats-server ${newestV1Version
     await site.assertOpen();
   });
 
-  it('is finished by the same command if its first block still has the records of removed messages @quick', async () => {
+  it('is finished by the same command if its first block still has the records of removed messages', async () => {
     await site.createBacklog({ retention: RetentionPolicy.Interest }, { deliver_policy: DeliverPolicy.All });
     // Times are compared in milliseconds.
     await delay(2);
@@ -123,7 +123,7 @@ describe(`a plain restore into an account with at most 8 streams on nats-server 
   const site = useSwapSite(newestV1Version, 1, `${limit}\nno_auth_user: app`);
   const limitsStreams = (...names: string[]) => Object.fromEntries(names.map((name) => [name, RetentionPolicy.Limits]));
 
-  it('warns if the streams before it leave no room for its fence @quick', async () => {
+  it('warns if the streams before it leave no room for its fence', async () => {
     await loseStreams(site, limitsStreams(...'ABCDEFG'));
     assert.match((await restoreAndWatch(site)).output, /Stop the publishers of ORDERS first.*no room/);
   });
@@ -207,7 +207,7 @@ describe(`a plain restore of an interest stream with a memory consumer on a clus
 
   it('keeps its retention if the user could not set a temporary one back', async () => {
     const url = site.url().replace('//', '//no_update:secret@');
-    const { out } = await site.tool.start('restore', '--server', url, ...site.location(), '--yes').ended;
+    const { out } = await site.tool.runUnchecked('restore', '--server', url, ...site.location(), '--yes');
     assert.equal((await site.readInfo()).config.retention, RetentionPolicy.Interest, out);
   });
 });

@@ -17,7 +17,9 @@ for (const { version, replicas } of swapServers) {
           const publish = () => nc.jetstream({ timeout: 1000 }).publish('ORDERS.old', '', { msgID: 'a' });
           while (replies.length < 2) replies.push(await publish().catch((error: NatsError) => error.code));
         });
-      const { ended } = site.start(mergeCommand, (step) => (step === 'before the upload' ? publishTwice() : undefined));
+      const { ended } = site.startHeld(mergeCommand, (step) =>
+        step === 'before the upload' ? publishTwice() : undefined,
+      );
       const { code, out, log } = await ended;
       assert.deepEqual(replies, ['TIMEOUT', 'TIMEOUT']);
       assert.equal(code, 0, out + log);

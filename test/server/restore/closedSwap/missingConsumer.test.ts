@@ -14,7 +14,7 @@ describe(`a closed upload that loses a consumer or a message on a cluster of nat
     await site.loseBacklog();
     const deleteWorker = () =>
       withClient(site.url(), (_, jsm) => eventually(() => jsm.consumers.delete('ORDERS', 'worker')));
-    const run = site.start(mergeCommand, (step) => (step === 'before the comparison' ? deleteWorker() : undefined));
+    const run = site.startHeld(mergeCommand, (step) => (step === 'before the comparison' ? deleteWorker() : undefined));
     const { code, out, log } = await run.ended;
     assert.equal(code, 0, out + log);
     assert.match(log, /Uploading it again/);
@@ -27,7 +27,7 @@ describe(`a closed upload that loses a consumer or a message on a cluster of nat
     await deleteStream(site.url(), 'ORDERS');
     // An overloaded cluster has dropped the whole backlog at this point.
     const dropMessage = () => withClient(site.url(), (_, jsm) => jsm.streams.deleteMessage('ORDERS', 25));
-    const run = site.start(['restore'], (step) => (step === 'before the replication' ? dropMessage() : undefined));
+    const run = site.startHeld(['restore'], (step) => (step === 'before the replication' ? dropMessage() : undefined));
     const { code, out, log } = await run.ended;
     assert.equal(code, 0, out + log);
     assertReceived('worker', await drainConsumer(site.url(), 'ORDERS', 'worker'), { payloads: backlog });

@@ -26,7 +26,7 @@ describe('a nats.go worker that restarts after every failure @matrix', () => {
     };
     try {
       await awaitMore('received', 5);
-      const run = site.start(mergeCommand, (step) =>
+      const run = site.startHeld(mergeCommand, (step) =>
         step.endsWith('the upload') ? awaitMore('restart', 1) : undefined,
       );
       const { code, out, log } = await run.ended;

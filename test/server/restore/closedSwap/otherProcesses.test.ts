@@ -76,7 +76,7 @@ describe('a swap that another process finds unfinished', () => {
       ['backup', '--stream', '*'],
       ['assess'],
     ])
-      assert.doesNotMatch((await tool.start(...command, ...site.target(), '--json').ended).out, /FENCE|"error"/);
+      assert.doesNotMatch((await tool.runUnchecked(...command, ...site.target(), '--json')).out, /FENCE|"error"/);
     assert.doesNotMatch(readdirSync(tool.folder(), { recursive: true }).join(), /FENCE/i);
   });
 
@@ -100,7 +100,7 @@ describe('a swap that another process finds unfinished', () => {
   }
 
   for (const step of ['before the upload', 'before the comparison'] as const) {
-    it(`stays unchanged without its record if it was killed ${step} @quick`, async () => {
+    it(`stays unchanged without its record if it was killed ${step}${step === 'before the upload' ? ' @quick' : ''}`, async () => {
       await site.kill([...mergeCommand, ...onOtherMachine()], step);
       const before = await readAccount();
       assert.match((await site.run(3, 'repair', '--stream', 'ORDERS')).out, /Its safety backup is \S+other/);

@@ -173,7 +173,7 @@ describe('restoring a stream whose files the server may have skipped at startup'
     await consume(server.url, 'ORDERS', 'billing', 30);
     await skip();
     await tool.runInShell(`${findPrintedCommand(await run(3, 'repair', '--yes'))} --yes`);
-    await tool.start('backup').ended;
+    await tool.runUnchecked('backup');
 
     assert.match(await run(7, 'status'), /lost data/);
   });

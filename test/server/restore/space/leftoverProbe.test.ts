@@ -33,7 +33,7 @@ describe(`a replace whose connection drops during the test of free storage in a 
     const target = ['--server', relay.url, '--name', 'test', '--directory', tool.folder('sets')];
     await tool.run(0, 'backup', ...target);
     const replace = ['restore', '--existing', 'replace', '--yes', '--confirm', 'ORDERS', ...target];
-    const { out, log } = await tool.start(...replace).ended;
+    const { out, log } = await tool.runUnchecked(...replace);
     assert.ok(hasDropped);
     const streams = await withClient(url, (_, jsm) => jsm.streams.names().next());
     return { output: out + log, probes: streams.filter(isProbeName) };
