@@ -44,7 +44,10 @@ class SchemaComparer {
     this.inProgress.push([released, current]);
     const before = listVariants(released, this.releasedDefinitions);
     const after = listVariants(current, this.currentDefinitions);
-    const breaks = before.flatMap((variant) => this.compareWithClosest(path, variant, after));
+    // The variant at the same position is usually compatible, which saves comparing all pairs.
+    const breaks = before.flatMap((variant, index) =>
+      this.compareWithClosest(path, variant, [...after.slice(index), ...after.slice(0, index)]),
+    );
     this.inProgress.pop();
     if ('default' in released && !isDeepStrictEqual(released.default, current.default)) {
       breaks.push(breakAt(path, 'has another default'));
@@ -64,9 +67,12 @@ class SchemaComparer {
   private compareWithClosest(path: string, released: Schema, candidates: Schema[]): BreakingChange[] {
     const isAccepted = (type: Schema['type']) =>
       this.direction === 'inputs' && (type === undefined || (type === 'number' && released.type === 'integer'));
-    const results = candidates
-      .filter(({ type }) => type === released.type || isAccepted(type))
-      .map((candidate) => (candidate.type === undefined ? [] : this.compareVariants(path, released, candidate)));
+    const results: BreakingChange[][] = [];
+    for (const candidate of candidates.filter(({ type }) => type === released.type || isAccepted(type))) {
+      const breaks = candidate.type === undefined ? [] : this.compareVariants(path, released, candidate);
+      if (breaks.length === 0) return [];
+      results.push(breaks);
+    }
     return (
       results.sort((a, b) => a.length - b.length)[0] ?? [
         breakAt(path, `is no longer ${String(released.type ?? 'anything')}`),

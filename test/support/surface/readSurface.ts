@@ -73,8 +73,9 @@ function readContributions(root: string): Pick<Surface, 'names' | 'inputs'> {
 }
 
 function readTypes(root: string): Surface {
-  const apiFile = join(root, 'src', 'extension', 'api.ts');
-  const outputFile = join(root, 'src', 'cli', 'output.ts');
+  // The compiler's declarations have the same types as the source, and are much faster to read.
+  const apiFile = join(root, 'out', 'src', 'extension', 'api.d.ts');
+  const outputFile = join(root, 'out', 'src', 'cli', 'output.d.ts');
   const base: unknown = JSON.parse(readFileSync(join(root, 'tsconfig.base.json'), 'utf8'));
   const program = ts.createProgram([apiFile, outputFile], ts.parseJsonConfigFileContent(base, ts.sys, root).options);
   const checker = program.getTypeChecker();
