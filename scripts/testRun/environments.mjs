@@ -3,12 +3,12 @@ import { messageOf } from '../tools/say.mjs';
 import { getDesktopVscode } from '../tools/vscodeDesktop.mjs';
 import { getVscodeServer } from '../tools/vscodeServer.mjs';
 import { getWindowsPrograms } from '../tools/wine.mjs';
-import { getTestPrograms } from './programs.mjs';
+import { TestPrograms } from './programs.mjs';
 
-/** Fetches the programs that each level of tests needs. Programs that several levels need are fetched once. */
+/** Fetches the programs that each job needs. Programs that several jobs need are fetched once. */
 export class Environments {
-  /** @type {Promise<NodeJS.ProcessEnv> | undefined} */
-  programs;
+  /** @type {Map<import('./levels.mjs').Level, Promise<NodeJS.ProcessEnv | undefined>>} */
+  levels = new Map();
   /** @type {Promise<unknown> | undefined} */
   servedVscode;
 
@@ -18,25 +18,22 @@ export class Environments {
    */
   constructor(options, tally) {
     this.vscodeEnv = { JETSTREAM_TEST_VSIX: options.vsix, JETSTREAM_TEST_SCREENSHOTS: String(options.screenshots) };
-    this.mayRunFullTier = options.tier === 'full' || options.grep !== undefined;
+    this.programs = new TestPrograms(tally);
     this.tally = tally;
   }
 
   /**
-   * Returns the environment variables for a level, or undefined if the level cannot run on this machine.
-   * @param {import('./levels.mjs').Level} level
+   * Returns the environment variables for a job, or undefined if its level cannot run on this machine.
+   * @param {import('./planJobs.mjs').Job} job
    * @returns {Promise<NodeJS.ProcessEnv | undefined>}
    */
-  async prepare(level) {
+  async prepare({ level, programs }) {
     if (level.name === 'unit') return {};
-    this.programs ??= getTestPrograms(this.tally, this.mayRunFullTier);
-    try {
-      const [programs, others] = await Promise.all([this.programs, this.prepareOwnPrograms(level.name)]);
-      return { ...programs, ...others };
-    } catch (error) {
-      this.tally.recordMissingLevel(level, messageOf(error));
-      return undefined;
-    }
+    const ofLevel = this.levels.getOrInsertComputed(level, () =>
+      this.prepareOwnPrograms(level.name).catch((error) => void this.tally.recordMissingLevel(level, messageOf(error))),
+    );
+    const [own, shared] = await Promise.all([ofLevel, this.programs.prepare(programs)]);
+    return own && { ...shared, ...own };
   }
 
   /**

@@ -5,27 +5,19 @@ import { root } from '../launch.mjs';
 import { logStatus, messageOf } from '../tools/say.mjs';
 import { build } from './build.mjs';
 import { Environments } from './environments.mjs';
-import { Lanes } from './lanes.mjs';
-import { levels } from './levels.mjs';
 import { parseTestOptions } from './options.mjs';
 import { planJobs } from './planJobs.mjs';
 import { ResultStore } from './resultStore.mjs';
 import { runJobs } from './runJobs.mjs';
-import { useScratchFolder } from './scratchFolder.mjs';
+import { findMemoryFolder, useScratchFolder } from './scratchFolder.mjs';
 import { Tally } from './tally.mjs';
-import { readTimings, recordTimings } from './timings.mjs';
+import { budgetSeconds, readTimings, recordTimings } from './timings.mjs';
 
 /**
  * @typedef {import('./options.mjs').TestOptions} TestOptions
  * @typedef {import('./planJobs.mjs').Job} Job
  */
 
-/** Time within which the quick tier must finish on two quiet cores, with the tools cached. */
-const quickBudgetSeconds = 360;
-
-useScratchFolder();
-// Hundreds of processes load the same modules, so let them share the compiled code.
-process.env['NODE_COMPILE_CACHE'] = join(tmpdir(), 'compile-cache');
 const tally = new Tally();
 try {
   await runTests(parseTestOptions(process.argv.slice(2)));
@@ -39,6 +31,9 @@ process.stdout.write('', () => process.exit(exitCode));
 /** @param {TestOptions} options */
 async function runTests(options) {
   const { tier } = options;
+  useScratchFolder(options.isWholeMatrix ? undefined : findMemoryFolder());
+  // Hundreds of processes load the same modules, so let them share the compiled code.
+  process.env['NODE_COMPILE_CACHE'] = join(tmpdir(), 'compile-cache');
   tally.required = selectRequiredTests(options);
   const planned = planJobs(options, readTimings()[tier]);
   const store = await openStore(options);
@@ -53,9 +48,9 @@ async function runTests(options) {
     tally.warnings.push(`${name} failed and then passed on this commit. See ${store?.pathOf(name)}.`);
   const seconds = Math.round(process.uptime());
   logStatus(`${tier} tier`, `${seconds} s`);
-  if (process.env['CI'] === 'true' && tier === 'quick' && seconds > quickBudgetSeconds)
+  if (process.env['CI'] === 'true' && tier === 'quick' && seconds > budgetSeconds.quick)
     tally.warnings.push(
-      `The run took ${seconds} s, and the budget of the quick tier is ${quickBudgetSeconds} s. Unless the machine ` +
+      `The run took ${seconds} s, and the budget of the quick tier is ${budgetSeconds.quick} s. Unless the machine ` +
         'was busy or tools were being installed, make the slowest files faster or move tests to the full tier.',
     );
   if (options.recordTimings) {
@@ -111,19 +106,14 @@ async function runLevels(jobs, options, onResult) {
   if (jobs.length === 0) return;
   const environments = new Environments(options, tally);
   // The programs download while TypeScript compiles.
-  const runs = levels
-    .filter((level) => jobs.some((job) => job.level === level))
-    .map((level) => ({ level, environment: environments.prepare(level) }));
+  for (const job of jobs) void environments.prepare(job);
   await build();
-  const s3Env = runs.some(({ level }) => level.name !== 'unit') ? await shareS3Server() : {};
-  const scheduler = new Lanes();
-  await Promise.all(
-    runs.map(async ({ level, environment }) => {
-      const env = await environment;
-      const jobsOfLevel = jobs.filter((job) => job.level === level);
-      if (env !== undefined) await runJobs(level, jobsOfLevel, { scheduler, env: { ...env, ...s3Env }, onResult });
-    }),
-  );
+  const s3Env = jobs.some(({ level }) => level.name !== 'unit') ? await shareS3Server() : {};
+  const prepare = async (/** @type {Job} */ job) => {
+    const env = await environments.prepare(job);
+    return env && { ...env, ...s3Env };
+  };
+  await runJobs(jobs, { prepare, onResult });
 }
 
 /** @returns {Promise<NodeJS.ProcessEnv>} */

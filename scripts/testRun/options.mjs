@@ -45,6 +45,8 @@ export function parseTestOptions(args) {
   if (values.resume && !values.full) throw new Error('--resume applies only to "npm run test:full"');
   if (values.matrix && (!values.full || values['record-timings']))
     throw new Error('--matrix applies only to "npm run test:full", and cannot be combined with --record-timings');
+  if (values['record-timings'] && process.platform !== 'linux')
+    throw new Error('--record-timings needs Linux, which reports the CPU time of the servers that a test starts');
   if (values.grep !== undefined && (values.resume || values['record-timings']))
     throw new Error('--resume and --record-timings apply to whole files, so they cannot be combined with --grep');
   return {

@@ -6,41 +6,76 @@ import { messageOf } from '../tools/say.mjs';
 import { getSeaweedFs } from '../tools/seaweedfs.mjs';
 
 /**
- * Fetches the programs for the tests concurrently.
- * @param {import('./tally.mjs').Tally} tally Records the binaries that are unavailable.
- * @param {boolean} needsOldCli Whether a test of the full tier may run. No quick test uses the old NATS CLI.
- * @returns {Promise<NodeJS.ProcessEnv>} Environment variables with the paths. See test/support/servers/tools.ts.
+ * @typedef {object} Program
+ * @property {string} variable Environment variable for its path. See test/support/servers/tools.ts.
+ * @property {string} tests Description of the tests that need it.
+ * @property {() => Promise<string>} fetch Returns the value of the variable.
+ * @property {string} [serverVersion]
  */
-export async function getTestPrograms(tally, needsOldCli) {
+
+/**
+ * The programs that may have to be compiled, which takes minutes.
+ * @type {Program[]}
+ */
+const natsPrograms = [
+  ...versions.natsServer.map((version) => ({
+    variable: natsServerVariable(version),
+    tests: `tests on nats-server ${version}`,
+    fetch: () => getNatsServer(version),
+    serverVersion: version,
+  })),
+  { variable: 'NATS_CLI', tests: `tests that use nats ${versions.natsCli}, which will fail`, fetch: getNatsCli },
+  {
+    variable: 'NATS_CLI_OLD',
+    tests: `tests that use nats ${versions.natsCliOld}, which will fail`,
+    fetch: getOldNatsCli,
+  },
+];
+
+/** @type {Program[]} */
+const downloadedPrograms = [
+  { variable: 'WEED', tests: 'tests that use SeaweedFS, which will fail', fetch: getSeaweedFs },
+  {
+    variable: 'PATH',
+    tests: 'tests that use age, which will fail',
+    fetch: async () => [process.env['PATH'], ...(await getAgePrograms()).map((path) => dirname(path))].join(delimiter),
+  },
+];
+
+/** Fetches each program once, when a job first needs it. */
+export class TestPrograms {
+  /** @type {Map<Program, Promise<void>>} */
+  fetches = new Map();
   /** @type {NodeJS.ProcessEnv} */
-  const env = {};
+  env = {};
   /** @type {string[]} */
-  const missingVersions = [];
-  const servers = versions.natsServer.map(async (version) => {
-    try {
-      env[natsServerVariable(version)] = await getNatsServer(version);
-    } catch (error) {
-      missingVersions.push(version);
-      tally.recordMissingProgram(`tests on nats-server ${version}`, messageOf(error));
-    }
-  });
-  const cli = getNatsCli().then(
-    (path) => (env['NATS_CLI'] = path),
-    (error) => tally.recordMissingProgram(`tests that use nats ${versions.natsCli}, which will fail`, messageOf(error)),
-  );
-  const oldCli = (needsOldCli ? getOldNatsCli() : undefined)?.then(
-    (path) => (env['NATS_CLI_OLD'] = path),
-    (error) =>
-      tally.recordMissingProgram(`tests that use nats ${versions.natsCliOld}, which will fail`, messageOf(error)),
-  );
-  const s3Server = getSeaweedFs().then(
-    (path) => (env['WEED'] = path),
-    (error) => tally.recordMissingProgram('tests that use SeaweedFS, which will fail', messageOf(error)),
-  );
-  const age = getAgePrograms().then(
-    (paths) => (env['PATH'] = [process.env['PATH'], ...paths.map((path) => dirname(path))].join(delimiter)),
-    (error) => tally.recordMissingProgram('tests that use age, which will fail', messageOf(error)),
-  );
-  await Promise.all([...servers, cli, oldCli, s3Server, age]);
-  return { ...env, JETSTREAM_TEST_MISSING_SERVERS: missingVersions.join(',') };
+  missingServers = [];
+
+  /** @param {import('./tally.mjs').Tally} tally Records the programs that are unavailable. */
+  constructor(tally) {
+    this.tally = tally;
+  }
+
+  /**
+   * Returns environment variables with the paths of the programs.
+   * @param {string[] | undefined} variables The NATS programs to wait for. Default: all.
+   * @returns {Promise<NodeJS.ProcessEnv>}
+   */
+  async prepare(variables) {
+    const needed = natsPrograms.filter(({ variable }) => variables?.includes(variable) ?? true);
+    await Promise.all([...downloadedPrograms, ...needed].map((program) => this.fetchOnce(program)));
+    return { ...this.env, JETSTREAM_TEST_MISSING_SERVERS: this.missingServers.join(',') };
+  }
+
+  /** @param {Program} program */
+  fetchOnce(program) {
+    return this.fetches.getOrInsertComputed(program, async ({ variable, tests, fetch, serverVersion }) => {
+      try {
+        this.env[variable] = await fetch();
+      } catch (error) {
+        if (serverVersion !== undefined) this.missingServers.push(serverVersion);
+        this.tally.recordMissingProgram(tests, messageOf(error));
+      }
+    });
+  }
 }

@@ -2,51 +2,55 @@ import { join } from 'node:path';
 import { root } from '../launch.mjs';
 import { logStatus } from '../tools/say.mjs';
 import { listTests } from './listTests.mjs';
+import { Scheduler, splitIntoPhases } from './scheduler.mjs';
 import { compiledPathOf, testFileNameOf } from './testFiles.mjs';
 import { runTestProcess } from './testProcess.mjs';
 
 /**
  * @typedef {import('./planJobs.mjs').Job} Job
  * @typedef {object} JobRun
- * @property {import('./lanes.mjs').Lanes} scheduler
- * @property {NodeJS.ProcessEnv} env
+ * @property {(job: Job) => Promise<NodeJS.ProcessEnv | undefined>} prepare Returns undefined if the job cannot run.
  * @property {(result: import('./testProcess.mjs').FileResult) => void} onResult
  */
 
 /**
- * Runs the jobs of one level, as many at once as the level and the scheduler allow.
- * @param {import('./levels.mjs').Level} level
- * @param {Job[]} jobs Jobs, longest first.
+ * Runs each job as soon as its programs are ready and the scheduler admits it.
+ * @param {Job[]} jobs
  * @param {JobRun} run
  */
-export async function runJobs(level, jobs, { scheduler, env, onResult }) {
-  const queue = await dropJobsWithoutTests(jobs, env);
-  const runJob = level.name === 'host' ? runInVscode : runInNode;
-  const work = async () => {
-    for (let job = queue.shift(); job !== undefined; job = queue.shift()) {
-      const { results, output } = await scheduler.run(job.seconds, () => runJob(job, env));
-      // The output is printed in one block, because other processes run concurrently.
-      console.log(output.trimEnd());
-      logStatus(job.title, `${results.reduce((sum, { seconds }) => sum + seconds, 0).toFixed(1)} s`);
-      for (const result of results) onResult(result);
-    }
+export async function runJobs(jobs, { prepare, onResult }) {
+  const scheduler = new Scheduler();
+  const runJob = async (/** @type {Job} */ job) => {
+    const env = await prepare(job);
+    if (env === undefined) return;
+    const start = job.level.name === 'host' ? runInVscode : runInNode;
+    const { results, output } = await scheduler.run(job, () => start(job, env));
+    // The output is printed in one block, because other processes run concurrently.
+    console.log(output.trimEnd());
+    logStatus(job.title, `${results.reduce((sum, { seconds }) => sum + seconds, 0).toFixed(1)} s`);
+    for (const result of results) onResult(result);
   };
-  await Promise.all(Array.from({ length: level.concurrentFiles ?? 1 }, work));
+  for (const phase of splitIntoPhases(jobs)) {
+    const levels = [...Map.groupBy(phase, ({ level }) => level).values()];
+    await Promise.all(levels.map(async (each) => Promise.all((await dropFilesWithoutTests(each)).map(runJob))));
+  }
 }
 
 /**
- * Avoids starting a process for each file in which no title matches.
+ * Avoids loading the files in which no title matches `--grep`.
  * @param {Job[]} jobs Jobs of one level.
- * @param {NodeJS.ProcessEnv} env
  */
-async function dropJobsWithoutTests(jobs, env) {
+async function dropFilesWithoutTests(jobs) {
   const [first] = jobs;
-  // Host tests load only inside VS Code.
-  if (first?.grep === undefined || jobs.length === 1 || first.level.name === 'host') return [...jobs];
+  // Host tests load only inside VS Code. The plan has already selected the files of the quick tier.
+  if (first?.grep === undefined || first.grep === first.level.quickPattern) return jobs;
+  if (jobs.length === 1 || first.level.name === 'host') return jobs;
   const pattern = new RegExp(first.grep);
-  const tests = (await listTests(first.level.name, env)).filter(({ fullTitle }) => pattern.test(fullTitle));
+  const tests = (await listTests(first.level.name)).filter(({ fullTitle }) => pattern.test(fullTitle));
   const filesWithTests = new Set(tests.map(({ file }) => testFileNameOf(file)));
-  return jobs.filter(({ files }) => files.some((name) => filesWithTests.has(name)));
+  return jobs
+    .map((job) => ({ ...job, files: job.files.filter((name) => filesWithTests.has(name)) }))
+    .filter(({ files }) => files.length > 0);
 }
 
 /**
@@ -57,12 +61,12 @@ function runInNode(job, env) {
   const args = [
     ...[join(root, 'node_modules', 'mocha', 'bin', 'mocha.js'), '--no-config'],
     ...['--timeout', String(job.level.timeout), '--reporter', 'out/test/support/tallyReporter.js', '--forbid-only'],
-    ...(job.tier === 'quick' ? ['--require', './out/test/support/enlargeYoungGeneration.js'] : []),
+    ...(job.reusesThreads ? ['--require', './out/test/support/reuse/reuseThreads.js'] : []),
     ...(job.omitsRepeats ? ['--require', './out/test/support/omitRepeats.js'] : []),
     ...(job.grep === undefined ? [] : ['--grep', job.grep]),
     ...job.files.map(compiledPathOf),
   ];
-  return runTestProcess(job.files, args, env);
+  return runTestProcess(job.files, args, { ...env, JETSTREAM_TEST_TIER: job.tier });
 }
 
 /**

@@ -1,5 +1,5 @@
 // The runner names a test file by its path under `test`, without the extension, as in `server/backup/archive`.
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { root } from '../launch.mjs';
 
@@ -12,6 +12,14 @@ export function listTestFiles(level) {
     .filter((file) => file.endsWith('.test.ts'))
     .map((file) => `${level}/${file.slice(0, -'.test.ts'.length).replaceAll(sep, '/')}`)
     .sort();
+}
+
+/**
+ * Returns whether the source of a file has the tag. Loading every file to read its titles would take seconds.
+ * @param {string} name
+ */
+export function hasQuickTag(name) {
+  return readFileSync(join(root, 'test', `${name}.test.ts`), 'utf8').includes('@quick');
 }
 
 /**

@@ -17,6 +17,8 @@ const sweepHangTimeoutMs = 240 * 60_000;
  * @property {string[]} skipped Full titles.
  * @property {import('./failures.mjs').Failure[]} failures
  * @property {number} seconds
+ * @property {number} cpuSeconds CPU time of the test process and its descendants.
+ * @property {string[]} programs Variables of the NATS programs that the tests used.
  */
 
 /**
@@ -59,10 +61,10 @@ export async function runTestProcess(files, args, env) {
     skipped: [],
     failures: [],
     seconds: 0,
+    cpuSeconds: 0,
+    programs: [],
     ...reported.get(name),
   }));
-  // A process of its own also spends time on loading the file.
-  if (results.length === 1) for (const result of results) result.seconds = elapsedMs / 1000;
   if (report.finished && (code === 0 || results.some(({ failures }) => failures.length > 0)))
     return { results, output };
 

@@ -100,7 +100,9 @@ const cleanGoEnv = { GOFLAGS: '', GOOS: '', GOARCH: '', GOEXPERIMENT: '', GO111M
 async function installFromGo(binary, folder) {
   // Go downloads a newer toolchain if the package requires one.
   const options = { env: { GOBIN: folder, GOTOOLCHAIN: 'auto', ...cleanGoEnv } };
-  const build = () => runProgramOrThrow('go', ['install', `${binary.goPackage}@v${binary.version}`], options);
+  const withoutDebugInfo = ['-gcflags=all=-dwarf=false', '-ldflags=-s -w'];
+  const build = () =>
+    runProgramOrThrow('go', ['install', ...withoutDebugInfo, `${binary.goPackage}@v${binary.version}`], options);
   // Build one at a time. Each build uses every core, and the next one reuses shared dependencies from Go's cache.
   await alone('go-install', build);
 }

@@ -35,7 +35,7 @@ async function findOrInstallChromium() {
   const found = await findChromium();
   if (found !== undefined) return found;
   await installFromPlaywright();
-  await installDebianPackages('Chromium', ['chromium', 'fonts-dejavu-core'], findChromium);
+  await installDebianPackages('Chromium', ['chromium', 'chromium-headless-shell', 'fonts-dejavu-core'], findChromium);
   const installed = await findChromium();
   if (installed !== undefined) return installed;
   throw new Error(

@@ -1,7 +1,16 @@
-// The full tier preloads this file for the server tests, unless it runs the whole matrix.
+// The runner preloads this file for the server tests, unless it runs the whole matrix.
 import assert from 'node:assert/strict';
 import type { Context, RootHookObject, Test } from 'mocha';
-import { findRepeats, groupByCase, serverFileNameOf, type MatrixTest } from './serverMatrix';
+import {
+  findQuickRepeats,
+  findRepeats,
+  groupByCase,
+  isTaggedQuick,
+  serverFileNameOf,
+  type MatrixTest,
+} from './serverMatrix';
+
+const isQuickTier = process.env['JETSTREAM_TEST_TIER'] === 'quick';
 
 /** The remaining tests of each case that has lost a repeat. */
 const reducedCases: Test[][] = [];
@@ -14,8 +23,8 @@ function omitRepeats(this: Context): void {
   this.runnable().parent?.eachTest((test) =>
     tests.push({ test, file: serverFileNameOf(test.file ?? ''), fullTitle: test.fullTitle() }),
   );
-  for (const group of groupByCase(tests)) {
-    const repeats = findRepeats(group);
+  for (const group of groupByCase(isQuickTier ? tests.filter(isTaggedQuick) : tests)) {
+    const repeats = (isQuickTier ? findQuickRepeats : findRepeats)(group);
     for (const { test } of repeats) test.parent?.tests.splice(test.parent.tests.indexOf(test), 1);
     if (repeats.length > 0 && repeats.length < group.length)
       reducedCases.push(group.filter((each) => !repeats.includes(each)).map(({ test }) => test));
@@ -25,5 +34,8 @@ function omitRepeats(this: Context): void {
 function assertEveryCaseRan(): void {
   const skipped = reducedCases.filter((tests) => tests.every((test) => test.isPending()));
   const titles = skipped.map(([test]) => test?.fullTitle()).join('\n');
-  assert.ok(skipped.length === 0, `These cases ran on no server. Add " @versions" to their titles:\n${titles}`);
+  const advice = isQuickTier
+    ? 'Tag them " @quick" only on the versions to which they apply'
+    : 'Add " @versions" to their titles';
+  assert.ok(skipped.length === 0, `These cases ran on no server. ${advice}:\n${titles}`);
 }

@@ -49,6 +49,9 @@ const archiveAreas = [
   'salvage',
 ];
 
+/** Folders and files that the quick tier also runs on the newest server with archive V1. */
+const quickV1Areas = ['compatibility', 'backup/backupRestore'];
+
 const versionPattern = /\b2\.\d+\.\d+\b/g;
 
 /** Returns the tests of each case, newest server first. They differ only in the server version and the tags of their titles. */
@@ -78,8 +81,21 @@ export function findRepeats<Test extends MatrixTest>(tests: readonly Test[]): Te
     (versionOf(test) === newestWithArchiveV1 && isInAreas(test, archiveAreas)) ||
     isInAreas(test, everyVersionAreas) ||
     test.fullTitle.includes('@versions') ||
-    (test.fullTitle.includes('@quick') && !test.fullTitle.includes('@full'));
+    isTaggedQuick(test);
   return tests.filter((test) => test.fullTitle.includes('@matrix') || !hasReason(test));
+}
+
+/**
+ * Returns the tests of a case that the quick tier leaves to the full tier, despite their tag.
+ *
+ * @param tests One group of {@link groupByCase}, of the tests that are tagged quick.
+ */
+export function findQuickRepeats<Test extends MatrixTest>(tests: readonly Test[]): Test[] {
+  const versions = tests.map(versionOf);
+  const newestWithArchiveV1 = versions.find((version) => !hasArchiveV2(version));
+  const hasReason = (test: Test) =>
+    versionOf(test) === versions[0] || (versionOf(test) === newestWithArchiveV1 && isInAreas(test, quickV1Areas));
+  return tests.filter((test) => !hasReason(test));
 }
 
 /** @param path Absolute path of a compiled test file. */
@@ -87,6 +103,10 @@ export function serverFileNameOf(path: string): string {
   return relative(join(__dirname, '..', 'server'), path)
     .replace(/\.test\.js$/, '')
     .replaceAll(sep, '/');
+}
+
+export function isTaggedQuick({ fullTitle }: MatrixTest): boolean {
+  return fullTitle.includes('@quick') && !fullTitle.includes('@full');
 }
 
 function isInAreas({ file }: MatrixTest, areas: readonly string[]): boolean {

@@ -3,6 +3,8 @@ import { SourceMap, type SourceMapPayload } from 'node:module';
 import { dirname, join } from 'node:path';
 import { reporters, Runner, type MochaOptions, type Runnable, type Suite, type Test } from 'mocha';
 import { collectFailureDiagnostics } from './failureDiagnostics';
+import { CostMeter, type Cost } from './costMeter';
+import { usedPrograms } from './servers/tools';
 
 interface Failure {
   title: string;
@@ -11,11 +13,11 @@ interface Failure {
   evidence: string;
 }
 
-interface FileResult {
+interface FileResult extends Cost {
   passed: number;
   skipped: string[];
   failures: Failure[];
-  seconds: number;
+  programs: string[];
 }
 
 const events = Runner.constants;
@@ -27,15 +29,12 @@ const events = Runner.constants;
 class TallyReporter extends reporters.Spec {
   private readonly files: Record<string, FileResult> = {};
   private isFinished = false;
+  private readonly meter = new CostMeter();
 
   constructor(runner: Runner, options: MochaOptions) {
     super(runner, options);
-    let suiteStart = 0;
-    runner.on(events.EVENT_SUITE_BEGIN, (suite: Suite) => {
-      if (suite.parent?.root) suiteStart = performance.now();
-    });
     runner.on(events.EVENT_SUITE_END, (suite: Suite) => {
-      if (suite.parent?.root) this.resultOf(suite.file).seconds += (performance.now() - suiteStart) / 1000;
+      if (suite.parent?.root) this.recordCost(this.resultOf(suite.file));
     });
     runner.on(events.EVENT_TEST_PASS, (test: Test) => (this.resultOf(test.file).passed += 1));
     runner.on(events.EVENT_TEST_PENDING, (test: Test) => this.resultOf(test.file).skipped.push(test.fullTitle()));
@@ -45,6 +44,14 @@ class TallyReporter extends reporters.Spec {
       this.isFinished = true;
       this.save();
     });
+  }
+
+  private recordCost(result: FileResult): void {
+    const { seconds, cpuSeconds } = this.meter.takeCost();
+    result.seconds += seconds;
+    result.cpuSeconds += cpuSeconds;
+    result.programs = [...new Set([...result.programs, ...usedPrograms])];
+    usedPrograms.clear();
   }
 
   private recordFailure(test: Runnable, error: Error): void {
@@ -76,7 +83,7 @@ class TallyReporter extends reporters.Spec {
   }
 
   private resultOf(file = ''): FileResult {
-    return (this.files[file] ??= { passed: 0, skipped: [], failures: [], seconds: 0 });
+    return (this.files[file] ??= { passed: 0, skipped: [], failures: [], seconds: 0, cpuSeconds: 0, programs: [] });
   }
 
   private save(): void {

@@ -1,6 +1,6 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { isAbsolute, join, resolve } from 'node:path';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { isAbsolute, join } from 'node:path';
 import { minorVersionOf } from '../../../src/engine/util/serverVersion';
 
 interface ToolVersions {
@@ -59,20 +59,15 @@ export function oldNatsCliPath(): string {
   return resolveToolPath('NATS_CLI_OLD', 'nats', versions.natsCliOld);
 }
 
-function resolveToolPath(variable: string, name: string, version: string): string {
-  const configuredPath = process.env[variable];
-  if (configuredPath && !isAbsolute(configuredPath))
-    throw new Error(`${variable} is ${configuredPath}: give the program's absolute path.`);
-  if (configuredPath) return configuredPath;
-  const file = process.platform === 'win32' ? `${name}.exe` : name;
-  const path = join(cacheFolder(), name, version, file);
-  if (existsSync(path)) return path;
-  throw new Error(`${name} ${version} is not in the cache (${path}). "npm test" fetches it; or set ${variable}.`);
-}
+/** Variables of the programs that tests have used since the reporter last cleared the set. */
+export const usedPrograms = new Set<string>();
 
-function cacheFolder(): string {
-  const configuredFolder = process.env['JETSTREAM_BACKUP_CACHE'];
-  return resolve(
-    configuredFolder || join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'jetstream-backup-dev'),
-  );
+/** Returns the path in a variable. Without one, this blocks until the program is installed. */
+function resolveToolPath(variable: string, name: string, version: string): string {
+  usedPrograms.add(variable);
+  const installer = join(repositoryRoot, 'scripts', 'tools', 'installNatsProgram.mjs');
+  const install = () => execFileSync(process.execPath, [installer, name, version], { encoding: 'utf8' });
+  const path = (process.env[variable] ||= install().trimEnd().split('\n').at(-1) ?? '');
+  if (!isAbsolute(path)) throw new Error(`${variable} is ${path}: give the program's absolute path.`);
+  return path;
 }

@@ -1,11 +1,16 @@
 import assert from 'node:assert/strict';
 import { dirname } from 'node:path';
+import type * as Isolation from '../../../scripts/testRun/isolatedAreas.mjs';
 import type * as ListTests from '../../../scripts/testRun/listTests.mjs';
 import type * as Options from '../../../scripts/testRun/options.mjs';
 import type * as PlanJobs from '../../../scripts/testRun/planJobs.mjs';
+import type * as Schedulers from '../../../scripts/testRun/scheduler.mjs';
+import type * as TestFiles from '../../../scripts/testRun/testFiles.mjs';
 import type * as Timings from '../../../scripts/testRun/timings.mjs';
 import { releaseCommits } from '../../releases/releaseArchives';
 import { scriptModule } from '../../support/scriptModule';
+import { newestVersion } from '../../support/servers/tools';
+import { isTaggedQuick, serverFileNameOf } from '../../support/serverMatrix';
 
 async function plan(...args: string[]) {
   const { parseTestOptions } = await scriptModule<typeof Options>('testRun/options.mjs');
@@ -26,29 +31,78 @@ describe('the plan of a test run', () => {
     assert.ok(Math.max(...loads) < 1.1 * Math.min(...loads), String(loads));
   });
 
-  it('runs short files together only in the quick tier, and loses none of them', async () => {
-    const [quick, full] = await Promise.all([plan('server'), plan('--full', 'server')]);
+  it('runs short files together, and loses none of them', async () => {
+    const { listTestFiles } = await scriptModule<typeof TestFiles>('testRun/testFiles.mjs');
 
-    assert.deepEqual(filesOf(quick), filesOf(full));
-    assert.deepEqual(
-      [quick, full].map((jobs) => jobs.some(({ files }) => files.length > 1)),
-      [true, false],
-    );
+    for (const args of [['unit'], ['server', '--full']]) {
+      const jobs = await plan(...args);
+      assert.deepEqual(filesOf(jobs), listTestFiles(args[0]!));
+      assert.ok(jobs.length > 1 && jobs.some(({ files }) => files.length > 1));
+    }
   });
+
+  it('has every server file with a quick test in the quick tier, even if a helper adds the tag @full', async () => {
+    const { listTests } = await scriptModule<typeof ListTests>('testRun/listTests.mjs');
+    const planned = new Set(filesOf(await plan('server')));
+
+    const tests = (await listTests('server')).map(({ file, fullTitle }) => ({
+      file: serverFileNameOf(file),
+      fullTitle,
+    }));
+
+    const missing = tests.filter((test) => isTaggedQuick(test) && !planned.has(`server/${test.file}`));
+    assert.deepEqual(missing, [], 'Mention the tag in the source of these files, or record their timings.');
+  });
+
+  it('gives each file of an isolated area a process of its own, in which nothing is reused', async () => {
+    const { isolatedAreas } = await scriptModule<typeof Isolation>('testRun/isolatedAreas.mjs');
+
+    for (const { files, reusesThreads } of await plan('--full', ...isolatedAreas))
+      assert.deepEqual([files.length, reusesThreads], [1, false], files[0]);
+  });
+
+  it('lets a quick job wait only for the programs of its files', async () => {
+    const programsOf = async (...args: string[]) => (await plan(...args)).map(({ programs }) => programs);
+    const newest = `NATS_SERVER_${newestVersion.replaceAll('.', '_')}`;
+
+    assert.deepEqual(await programsOf('server/configuration/deletedCounts'), [[newest]]);
+    assert.deepEqual(await programsOf('--full', 'server/configuration/deletedCounts'), [undefined]);
+  });
+
+  for (const [tier, args] of [
+    ['quick', []],
+    ['full', ['--full']],
+  ] as const) {
+    it(`fits into the budget of the ${tier} tier on two cores`, async () => {
+      const { estimateSeconds } = await scriptModule<typeof Schedulers>('testRun/scheduler.mjs');
+      const { budgetSeconds } = await scriptModule<typeof Timings>('testRun/timings.mjs');
+
+      const seconds = estimateSeconds(await plan(...args), 2);
+
+      const advice = 'Make the slowest files faster, or move tests to a slower tier. Then use --record-timings.';
+      assert.ok(seconds <= budgetSeconds[tier], `It needs ${seconds.toFixed()} s of ${budgetSeconds[tier]}. ${advice}`);
+    });
+  }
 
   it('gives each folder of host tests its own process only in the full tier', async () => {
     const [quick, full] = await Promise.all([plan('host'), plan('--full', 'host')]);
 
-    assert.deepEqual([quick.length, filesOf(quick)], [1, filesOf(full)]);
+    assert.equal(quick.length, 1);
     for (const { title, files } of full) assert.deepEqual([...new Set(files.map((name) => dirname(name)))], [title]);
   });
 
-  it('omits repeats on other server versions only in the full tier without --matrix', async () => {
-    const plans = await Promise.all([[], ['--full'], ['--full', '--matrix']].map((args) => plan('server', ...args)));
+  it('omits repeats on other server versions, and reuses threads, unless it runs the whole matrix', async () => {
+    const plans = await Promise.all(
+      [[], ['--full'], ['--full', '--matrix']].map((args) => plan('server/merge', ...args)),
+    );
 
     assert.deepEqual(
-      plans.map(([job]) => job?.omitsRepeats),
-      [false, true, false],
+      plans.map(([job]) => [job?.omitsRepeats, job?.reusesThreads]),
+      [
+        [true, true],
+        [true, true],
+        [false, false],
+      ],
     );
   });
 
@@ -71,7 +125,7 @@ describe('the plan of a test run', () => {
     };
 
     assert.deepEqual(await select('unit'), [true, true, false]);
-    for (const level of ['server', 'host', 'clicks']) assert.deepEqual(await select(level), [false, true, false]);
+    for (const level of ['server', 'host']) assert.deepEqual(await select(level), [false, true, false]);
     assert.deepEqual(await select('--full', 'server'), [true, true, true]);
   });
 

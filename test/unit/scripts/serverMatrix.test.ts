@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findRepeats, groupByCase } from '../../support/serverMatrix';
+import { findQuickRepeats, findRepeats, groupByCase } from '../../support/serverMatrix';
 
 /** Returns the versions on which the full tier runs a case. The title has `%` in the place of the version. */
 function selectVersions(file: string, title: string, versions = ['2.9.10', '2.14.9', '2.15.2', '2.10.29']): string[] {
@@ -26,9 +26,27 @@ describe('the server versions of a case in the full tier', () => {
   for (const [reason, file, title] of [
     ['tests compatibility', 'compatibility/releaseFiles', 'on %'],
     ['differs between versions', 'peers/removePeer', 'on % @versions'],
-    ['runs on all of them in the quick tier', 'peers/removePeer', 'on % @quick'],
+    ['is tagged quick on all of them', 'peers/removePeer', 'on % @quick'],
     ['moves between two servers', 'peers/removePeer', 'from 2.12.15 to %'],
   ] as const) {
     it(`are all of them if the case ${reason}`, () => assert.equal(selectVersions(file, title).length, 4));
   }
+});
+
+describe('the server versions of a case in the quick tier', () => {
+  function selectQuickVersions(file: string, versions = ['2.9.10', '2.14.9', '2.15.2']): string[] {
+    const tests = versions.map((version) => ({ file, version, fullTitle: `on ${version} @versions @quick` }));
+    const repeats = groupByCase(tests).flatMap(findQuickRepeats);
+    return tests.filter((test) => !repeats.includes(test)).map(({ version }) => version);
+  }
+
+  it('are only the newest one that the case is defined for', () => {
+    assert.deepEqual(selectQuickVersions('restore/cluster'), ['2.15.2']);
+    assert.deepEqual(selectQuickVersions('restore/cluster', ['2.9.10', '2.14.9']), ['2.14.9']);
+  });
+
+  it('include the newest one with archive V1 for the backups of releases, and for one whole cycle', () => {
+    for (const file of ['compatibility/releaseRestore', 'backup/backupRestore'])
+      assert.deepEqual(selectQuickVersions(file), ['2.14.9', '2.15.2']);
+  });
 });

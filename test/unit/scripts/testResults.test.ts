@@ -88,7 +88,7 @@ describe('the results of a test process @full', () => {
 
 describe('the stored results of the full tier', () => {
   const temp = useTempDir();
-  const pass = { name: 'server/a', passed: 1, skipped: [], failures: [], seconds: 1 };
+  const pass = { name: 'server/a', passed: 1, skipped: [], failures: [], seconds: 1, cpuSeconds: 1, programs: [] };
   const failure = { ...pass, failures: [{ title: 'a', error: 'no', evidence: '' }] };
   const loadStore = async () => (await scriptModule<typeof Store>('testRun/resultStore.mjs')).ResultStore;
 
@@ -148,7 +148,15 @@ describe('the summary of a test run', () => {
     const { Tally } = await scriptModule<typeof Tallies>('testRun/tally.mjs');
     const tally = new Tally();
     tally.required = required;
-    tally.results.push({ name: 'unit/a', passed: 1, skipped: [], failures: [], seconds: 1 });
+    tally.results.push({
+      name: 'unit/a',
+      passed: 1,
+      skipped: [],
+      failures: [],
+      seconds: 1,
+      cpuSeconds: 1,
+      programs: [],
+    });
     record(tally);
     const { exitCode, statuses, lastLine } = tally.summarize();
     return [exitCode, statuses.at(-1)?.[0], lastLine];
