@@ -57,7 +57,7 @@ describe("a command with another account's backups", () => {
     assert.doesNotMatch(out + log, /jetstream-backup repair/);
   });
 
-  it('refreshes the streams through the printed commands, without a repair @quick', async () => {
+  it('refreshes the streams through the printed commands, without a repair', async () => {
     await site.addStream('staging', 'LEDGER');
     const refused = await run(1, 'restore', ...target, '--yes');
     assert.doesNotMatch(refused.out, /jetstream-backup repair/);
@@ -102,7 +102,7 @@ describe('the account that a backup records', () => {
     return streams;
   };
 
-  it('only causes a warning if it has a new key and the same name @quick', async () => {
+  it('only causes a warning if it has a new key and the same name', async () => {
     const lost = createOperatorSetup();
     const rebuilt = createOperatorSetup();
     const url = await startServer(lost.config);

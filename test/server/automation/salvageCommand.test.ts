@@ -43,7 +43,7 @@ describe('the salvage command', () => {
     });
   }
 
-  it('prints a command that restores the set, even if its path needs quotes @quick', async () => {
+  it('prints a command that restores the set, even if its path needs quotes', async () => {
     const { out } = await run(0, 'salvage', 'volume', '--context', 'prod', '--directory', "it's $a location");
     assert.match(out, /^Salvaged 3 streams .* location\/prod\//);
     assert.deepEqual(await restoreAsPrinted(out), original);

@@ -41,7 +41,7 @@ describe('the variables that stand in for flags', () => {
     await run(0, 'backup', '--dry-run', '--recipient', testKey.recipient);
   });
 
-  it('have the identity read only if something is encrypted @quick', async () => {
+  it('have the identity read only if something is encrypted', async () => {
     env['JETSTREAM_BACKUP_IDENTITY'] = 'missing.txt';
     await run(0, 'backup');
     await replace(0);

@@ -26,7 +26,7 @@ describe('the concurrent transfers of a backup', () => {
   const withServer = (body: (url: string) => Promise<void>, version = newestVersion) =>
     withNatsServer({ version }, ({ url }) => body(url));
 
-  it('overlap the snapshots of medium streams on one connection @quick', async () => {
+  it('overlap the snapshots of medium streams on one connection', async () => {
     await withServer(async (url) => {
       await createMediumStreams(url, 20);
       await withRelay(url, { latencyMs: 5 }, async (relay) => {
@@ -77,7 +77,7 @@ describe('the concurrent transfers of a backup', () => {
     });
   });
 
-  it('count the connection of the medium snapshots toward parallel @quick', async () => {
+  it('count the connection of the medium snapshots toward parallel', async () => {
     await withServer(async (url) => {
       await createBigStream(url, { name: 'LARGE', megabytes: 4.1 });
       await createMediumStreams(url, 3);
@@ -127,7 +127,7 @@ describe('the concurrent transfers of a backup', () => {
     });
   });
 
-  it('keep the thread of a large snapshot that must be rewritten @quick', async () => {
+  it('keep the thread of a large snapshot that must be rewritten', async () => {
     await withServer(async (url) => {
       for (const name of ['A', 'B']) await createBigStream(url, { name, megabytes: 4.1 });
       const reader = { name: generateBackupConsumerName(), ack_policy: AckPolicy.None, inactive_threshold: 600e9 };
@@ -143,7 +143,7 @@ describe('the concurrent transfers of a backup', () => {
     });
   });
 
-  it('keep small streams off the connection of a medium stream @quick', async () => {
+  it('keep small streams off the connection of a medium stream', async () => {
     await withServer(async (url) => {
       await createMediumStreams(url, 1);
       await createBigStream(url, { name: 'SMALL', megabytes: 0.1 });
@@ -199,7 +199,7 @@ describe('the concurrent transfers of a backup', () => {
     });
   });
 
-  it('request one snapshot of a stream whose V1 archive is much larger than its messages @quick', async () => {
+  it('request one snapshot of a stream whose V1 archive is much larger than its messages', async () => {
     await withServer(async (url) => {
       await withClient(url, (_, jsm) => jsm.streams.add({ name: 'S0', subjects: ['s0.*'], max_msgs: 10 }));
       await publish(url, 'S0', 80);

@@ -60,7 +60,7 @@ describe('a restore of many objects', () => {
     assert.deepEqual(await readVersions(), ['saved']);
   });
 
-  it('has no more in flight than a slow link carries before the requests time out @quick', async () => {
+  it('has no more in flight than a slow link carries before the requests time out', async () => {
     await overwriteAfterBackup(await link.startServer(), 30_000);
     let inFlight = 0;
     let peak = 0;
@@ -82,7 +82,7 @@ describe('a restore of many objects', () => {
     assert.deepEqual(await readVersions(), ['saved']);
   });
 
-  it('needs no room for more than one object in a nearly full account @quick', async () => {
+  it('needs no room for more than one object in a nearly full account', async () => {
     await overwriteAfterBackup(
       await link.startServer(limitAccount(`max_file: ${(names.length + 3) * 20_600}`)),
       20_000,

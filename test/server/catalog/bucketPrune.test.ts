@@ -58,7 +58,7 @@ describe('deleting and pruning in a bucket', () => {
   const prune = (rehashes = false) => runPrune(location, { keepLast: 1 }, { rehashes });
   const readMarker = async (set: string) => String(await s3.get(`${set}/.upload.json`));
 
-  it('prunes without downloading an archive or claiming freed space @quick', async () => {
+  it('prunes without downloading an archive or claiming freed space', async () => {
     const oldest = await write();
     const newest = await write();
     proxy().inject();

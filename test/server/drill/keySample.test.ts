@@ -12,7 +12,7 @@ describe('the drill of a large bucket', () => {
   const folder = useTempDir();
   const cleanUp = useCleanUp();
 
-  it('looks up a sample of its keys, unless its last drill failed @quick', async () => {
+  it('looks up a sample of its keys, unless its last drill failed', async () => {
     const { url } = cleanUp(await startNatsServer({ version: newestVersion }), (server) => server.stop());
     await withClient(url, async (nc) => {
       const kv = await nc.jetstream().views.kv('CONFIG');

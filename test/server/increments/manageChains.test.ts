@@ -47,7 +47,7 @@ eachServerTiered('a chain of increments', (server, version) => {
     assert.deepEqual(await prune(1), chain.sort());
   });
 
-  it('does not need the increments of an unchanged stream @quick', async () => {
+  it('does not need the increments of an unchanged stream', async () => {
     await backUp();
     const empty = [(await backUp()).set, (await backUp()).set];
     const set = await addIncrement();

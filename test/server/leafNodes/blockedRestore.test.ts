@@ -44,7 +44,7 @@ eachServerTiered('a connection that cannot restore', (server) => {
     assert.deepEqual(await readPayloads(hub.url, 'ORDERS'), ['new']);
   });
 
-  it('is refused a replace and a restore if a user with a domain lacks the permission @quick', async () => {
+  it('is refused a replace and a restore if a user with a domain lacks the permission', async () => {
     const user = '{ user: app, password: secret, permissions: { publish: { deny: "$JS.API.STREAM.RESTORE.*" } } }';
     const config = `authorization { users: [${user}] }\nno_auth_user: app`;
     const { url } = cleanUp(await startNatsServer({ version: server().version, domain: 'hub', config }), (each) =>
@@ -83,7 +83,7 @@ eachServerTiered('a connection that cannot restore', (server) => {
     assert.deepEqual(await readPayloads(hub.url, 'ORDERS'), [saved, 'new', 'later']);
   });
 
-  it('is not assumed while the hub is down @quick', async () => {
+  it('is not assumed while the hub is down', async () => {
     const { hub, settings } = await startLeaf();
     const connection = cleanUp(await connectServer(settings, { purpose: 'transfer' }), (each) => each.close());
     const api = await JetStreamApi.open(connection);

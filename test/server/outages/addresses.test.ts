@@ -38,7 +38,7 @@ describe('the order of addresses', () => {
     return { connection, awaitMoveTo };
   }
 
-  it('starts with another listed address after a server has gone silent @quick', async () => {
+  it('starts with another listed address after a server has gone silent', async () => {
     const [first, second, advertised] = (await startRelays((await link.startServer()).url, 3)) as [Relay, Relay, Relay];
     const { awaitMoveTo } = await connect([first, second], [advertised]);
     advertised.switchOff();
@@ -59,7 +59,7 @@ describe('the order of addresses', () => {
     );
   });
 
-  it('starts each connection of a repair with the address that worked last @quick', async () => {
+  it('starts each connection of a repair with the address that worked last', async () => {
     const { url } = await link.startServer();
     const [first, second] = (await startRelays(url, 2)) as [Relay, Relay];
     await createBigStream(url, { name: 'BIG', megabytes: 0.1 });

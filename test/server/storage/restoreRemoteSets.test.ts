@@ -42,7 +42,7 @@ describe('restoring and browsing a set in object storage', () => {
     describe(keys.length === 0 ? 'without encryption' : 'with encryption @full', () => {
       useKeys(keys, keys);
 
-      it('replaces a stream from one download that its plans share, and removes the copy @quick', async () => {
+      it('replaces a stream from one download that its plans share, and removes the copy', async () => {
         const set = await backUp();
         const original = await readStream(url(), 'ORDERS');
         await publishOrder();

@@ -22,7 +22,7 @@ describe('copy latest to a bucket that already has its sets @quick', () => {
   });
 
   for (const flags of [[], ['--full']]) {
-    describe(flags.length === 0 ? 'as they are' : 'as standalone copies', () => {
+    describe(flags.length === 0 ? 'as they are' : 'as standalone copies @full', () => {
       let copy: string[];
       let newest: string;
       let extra: string;
@@ -42,15 +42,15 @@ describe('copy latest to a bucket that already has its sets @quick', () => {
         return { output: out + log, requests };
       }
 
-      it('downloads only the archives of the newest set', async () => {
+      it('downloads only the archives of the newest set @full', async () => {
         const { requests } = await copyAgain(0);
         const archives = requests.filter(({ method, key }) => method === 'GET' && key.endsWith('.s2'));
         assert.deepEqual([...new Set(archives.map(({ key }) => key.split('/').at(-2)))], ['ORDERS']);
       });
 
       for (const [title, expectedCode, select] of [
-        ['warns if the archives of an extra set are archived', 0, () => archivesOf(extra)],
-        ['warns if every object of an extra set is archived', 0, () => extra],
+        ['warns if the archives of an extra set are archived @full', 0, () => archivesOf(extra)],
+        ['warns if every object of an extra set is archived @full', 0, () => extra],
         ['fails without reporting damage if the archives of the newest set are archived', 1, () => archivesOf(newest)],
       ] as const) {
         it(title, async () => {

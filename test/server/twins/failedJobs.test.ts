@@ -102,7 +102,7 @@ describe(`the failed job at the ack floor on nats-server ${newestV1Version}`, ()
 describe(`the failed jobs of an interest stream on nats-server ${newestVersion}`, () => {
   const site = useFailedJobs(newestVersion, 1);
 
-  it('get their retention back if a killed restore is completed with a merge @quick', async () => {
+  it('get their retention back if a killed restore is completed with a merge', async () => {
     await site.create({ retention: RetentionPolicy.Interest });
     await site.tool.run(0, 'backup', ...site.target());
     await deleteStream(site.url(), 'ORDERS');

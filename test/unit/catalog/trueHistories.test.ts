@@ -5,8 +5,8 @@ import { SeededRandom } from '../../support/mutation/seededRandom';
 
 const seedCount = Number(process.env['JETSTREAM_TEST_TRUE_HISTORIES'] ?? 1000);
 
-describe('the catalog, compared with what really happened', () => defineTests(1, 60));
-describe('the catalog, compared with what really happened in more histories @full', () => defineTests(61, seedCount));
+describe('the catalog, compared with what really happened', () => defineTests(1, 20));
+describe('the catalog, compared with what really happened in more histories @full', () => defineTests(21, seedCount));
 
 function defineTests(firstSeed: number, lastSeed: number): void {
   async function playSeeds(

@@ -26,7 +26,7 @@ describe('applying an edit that deletes messages', () => {
     write({ 'orders.json': { ...orders, ...config, max_msgs: 5 } });
   };
 
-  it('prints commands that back up, apply and bring the messages back @quick', async () => {
+  it('prints commands that back up, apply and bring the messages back', async () => {
     await fill();
     const { out: dryRun } = await run(0, 'apply', 'nats', '--dry-run', '--directory', 'backups');
     assert.match(await plan(0), /safety backup of ORDERS is taken first/);

@@ -16,7 +16,7 @@ describe('the restore of interest streams among ordinary ones', () => {
   describe('on a standalone server', () => {
     const site = useWaveSite(newestV1Version, 1);
 
-    it('uploads the ordinary ones first @quick', async () => {
+    it('uploads the ordinary ones first', async () => {
       await site.loseAll(alternating);
       assert.deepEqual(
         listUploads(await site.repair(0, undefined, restore))
@@ -33,13 +33,13 @@ describe('the restore of interest streams among ordinary ones', () => {
       assert.deepEqual([uploads[0], uploads[3]], ['S4', 'S2']);
     });
 
-    it('keeps one behind the fences whose subjects it would take @quick', async () => {
+    it('keeps one behind the fences whose subjects it would take', async () => {
       await site.loseAll((name) => (name === 'S4' ? { subjects: ['S4.*', '*'] } : alternating(name)));
       const { fenceCounts } = await site.repair(0, undefined, restore);
       assert.ok(fenceCounts.get('S1')! > 0 && fenceCounts.get('S3')! > 0);
     });
 
-    it('prints the command that finishes it after a cancellation @quick', async () => {
+    it('prints the command that finishes it after a cancellation', async () => {
       await site.loseAll(alternating);
       const { out } = await site.repair(
         130,
@@ -58,7 +58,7 @@ describe('the restore of interest streams among ordinary ones', () => {
   describe('in an account that the restore fills', () => {
     const site = useWaveSite(newestV1Version, 1, limitAccount('max_streams: 4'));
 
-    it('keeps the order in which each fence has room @quick', async () => {
+    it('keeps the order in which each fence has room', async () => {
       await site.loseAll(alternating);
       const { fenceCounts } = await site.repair(0, undefined, restore);
       assert.deepEqual(Object.fromEntries(fenceCounts), { S1: 1, S2: 0, S3: 1, S4: 0 });
@@ -85,7 +85,7 @@ describe('the restore of interest streams among ordinary ones', () => {
 describe('the swaps of a cluster whose fences take its last HA assets', () => {
   const site = useWaveSite(newestVersion, 3, '', { maxHaAssets: 8 });
 
-  it('give each missing stream all its replicas @quick', async () => {
+  it('give each missing stream all its replicas', async () => {
     await site.loseAll();
     await site.repair(0);
     await site.assertStreams(() => saved);
