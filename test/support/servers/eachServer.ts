@@ -23,7 +23,7 @@ export function eachServerOf(
   }
 }
 
-/** Defines suites as {@link eachServer} does, for slow tests: the quick tier runs only the newest version. */
+/** Defines suites as {@link eachServer} does, for slow tests: the tag `@quick` adds no older server to the full tier. */
 export function eachServerTiered(title: string, body: SuiteBody, options: ServerOptions = {}): void {
   for (const version of natsServerVersions) {
     const tier = tierSuffixFor(version);
