@@ -41,7 +41,7 @@ export function planJobs({ tier, isWholeMatrix, areas, grep, shard }, timings) {
     .flatMap((level) => {
       const names = listTestFiles(level.name)
         .filter((name) => areas.length === 0 || areas.some(isAreaOf(name)))
-        .filter((name) => !isQuickSelection || level.name === 'unit' || name in timings || hasQuickTag(name));
+        .filter((name) => !isQuickSelection || level.name === 'unit' || hasQuickTag(name));
       return splitIntoProcesses(level, tier, names, timings).map(({ title, files }) => ({
         title,
         files,

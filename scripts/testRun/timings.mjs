@@ -13,7 +13,7 @@ import { root } from '../launch.mjs';
  */
 
 /** Seconds within which each tier must finish on two idle cores, with the programs cached. */
-export const budgetSeconds = { quick: 240, full: 2 * 3600 };
+export const budgetSeconds = { quick: 240, full: 3 * 3600 };
 
 const timingsFile = join(root, 'scripts', 'testRun', 'seconds.json');
 
@@ -30,7 +30,8 @@ export function readTimings() {
  */
 export function recordTimings(tier, results, isWholeTier) {
   const timings = readTimings();
-  const recorded = new Map(isWholeTier ? [] : Object.entries(timings[tier]));
+  const names = new Set(results.map(({ name }) => name));
+  const recorded = new Map(Object.entries(timings[tier]).filter(([name]) => !isWholeTier || names.has(name)));
   const round = (/** @type {number} */ seconds) => Math.max(0.1, Math.round(seconds * 10) / 10);
   for (const { name, failures, seconds, cpuSeconds, programs } of results) {
     const needs = tier === 'quick' && programs.length > 0 && { programs: programs.toSorted() };

@@ -63,7 +63,7 @@ describe('the backup and restore commands @quick', () => {
     assert.ok(withData.streams.every(({ outcome, verified }) => outcome === 'backedUp' && verified));
   });
 
-  it('restore an inactive copy under a new name unless "inactive" is false', async () => {
+  it('restore an inactive copy under a new name unless "inactive" is false @full', async () => {
     await withClient(server.url, async (_, jsm) => {
       await jsm.streams.add({ name: 'JOBS' });
       await jsm.consumers.add('JOBS', {
@@ -81,7 +81,7 @@ describe('the backup and restore commands @quick', () => {
     });
   });
 
-  it('restore a usable bucket under a new name', async () => {
+  it('restore a usable bucket under a new name @full', async () => {
     const { directory: source } = await backup({ context: 'host', streams: 'KV_settings' });
     const { streams } = await restore({ context: 'host', source, renameTo: 'KV_earlier' });
     assert.equal(streams[0]?.outcome, 'restored', streams[0]?.error?.message);

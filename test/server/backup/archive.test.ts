@@ -214,7 +214,7 @@ eachServerTiered('snapshot archives', (server, version) => {
       assert.deepEqual([messages, lastSeq, consumers.length], [100, 100n, 1]);
     });
 
-    it('can be read if the NATS CLI edited or recorded them @quick', async () => {
+    it('can be read if the NATS CLI edited or recorded them', async () => {
       await streamFactories['CONSUMERS']!(nc, jsm);
       await backUpWithCli('CONSUMERS');
       await cli('backup', 'edit', temp('CONSUMERS'), temp('edited'), '--first-seq', '11', '--subject', 'CONSUMERS.1');

@@ -163,7 +163,7 @@ describe('the concurrent transfers of a backup', () => {
     });
   });
 
-  it('do not overlap across a leaf node connection @quick', async () => {
+  it('do not overlap across a leaf node connection', async () => {
     await acrossLeafNode({ version: newestVersion, streamsOn: 'hub' }, async ({ settings, farUrl }) => {
       await createMediumStreams(farUrl, 6);
       const subjects = await recordRequests(farUrl, async () =>

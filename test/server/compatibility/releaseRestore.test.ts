@@ -22,7 +22,9 @@ for (const { folder, record } of readFixtures()) {
   const targets = natsServerVersions.filter((each) => each.localeCompare(serverVersion, 'en', { numeric: true }) >= 0);
 
   for (const version of targets) {
-    const tier = version === findTestedPatchVersion(serverVersion) ? tierOfRelease(commit) : '@full';
+    // Only some releases are @quick.
+    const isOwnVersion = version === findTestedPatchVersion(serverVersion);
+    const tier = isOwnVersion && version !== natsServerVersions[0] ? tierOfRelease(commit) : '@full';
     describe(`files written by ${commit} from nats-server ${serverVersion}, on nats-server ${version} ${tier}`, () => {
       const pathInCopy = useFixtureCopy(folder);
       useKeys([], [testKey]);

@@ -35,7 +35,7 @@ describe('the reads of a backup', () => {
   });
   afterEach(() => assert.deepEqual([...faults.keys()], []));
 
-  it('are repeated if the link drops at the first listing and at the check for rewinds @quick', async () => {
+  it('are repeated if the link drops at the first listing and at the check for rewinds', async () => {
     for (const request of ['STREAM.LIST', 'STREAM.MSG.GET']) faults.set(request, () => relay.dropConnections());
     assertQuiet(await tool.run(0, 'backup'));
     assertQuiet(await tool.run(0, 'status'));

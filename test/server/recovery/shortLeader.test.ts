@@ -312,7 +312,7 @@ eachCluster('an interest stream whose consumer awaits more messages than its lea
     assert.equal((await backUp((await startRelay({ hold })).url, 'TTL')).streams[0]?.shortLeader, undefined);
   });
 
-  it('costs no request without the sign, or if it has another retention', async () => {
+  it('costs no request without the sign, or if it has another retention @full', async () => {
     const { url } = cluster();
     const countRequests = async (name: string, retention: string, isChanged: boolean) => {
       await createSplitQueue(url, name, backlogs.real, { retention });

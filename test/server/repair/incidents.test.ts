@@ -10,6 +10,7 @@ import { streamIncidents } from '../../support/incidents/streamIncidents';
 import { natsServerVersions } from '../../support/servers/tools';
 import { useS3Server } from '../../support/storage/s3Server';
 
+// The title of an incident can end with @quick.
 const incidents = [...serverIncidents, ...streamIncidents, ...applicationIncidents, ...bucketIncidents];
 
 describe('the printed commands, with backups in a folder,', () => {

@@ -51,7 +51,7 @@ describe('the plan of a test run', () => {
     }));
 
     const missing = tests.filter((test) => isTaggedQuick(test) && !planned.has(`server/${test.file}`));
-    assert.deepEqual(missing, [], 'Mention the tag in the source of these files, or record their timings.');
+    assert.deepEqual(missing, [], 'Mention the tag in the source of these files.');
   });
 
   it('gives each file of an isolated area a process of its own, in which nothing is reused', async () => {

@@ -172,7 +172,7 @@ for (const [version, size, title] of [
 describe(`a plain restore of a replicated interest stream on ${describeServers(newestV1Version, 3)}`, () => {
   const site = useSwapSite(newestV1Version, 3);
 
-  it('declares the stream again after its scale-up and before its opening @quick', async () => {
+  it('declares the stream again after its scale-up and before its opening', async () => {
     await loseStreams(site);
     const { output, subjects } = await restoreAndWatch(site);
     const changes = subjects.flatMap((each) => /^STREAM\.(RESTORE|UPDATE|CREATE)\.ORDERS$/.exec(each)?.[1] ?? []);
