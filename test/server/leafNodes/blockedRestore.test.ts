@@ -44,7 +44,7 @@ eachServerTiered('a connection that cannot restore', (server) => {
     assert.deepEqual(await readPayloads(hub.url, 'ORDERS'), ['new']);
   });
 
-  it('is refused a replace and a restore if a user with a domain lacks the permission', async () => {
+  it('is refused a replace and a restore if a user with a domain lacks the permission @quick', async () => {
     const user = '{ user: app, password: secret, permissions: { publish: { deny: "$JS.API.STREAM.RESTORE.*" } } }';
     const config = `authorization { users: [${user}] }\nno_auth_user: app`;
     const { url } = cleanUp(await startNatsServer({ version: server().version, domain: 'hub', config }), (each) =>

@@ -95,7 +95,7 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version, newestVersion])
             await eventually(() => nc.jetstream().publish('ORDERS', payload, { msgID: payload }));
         });
 
-      it('keeps each backlog and the copies on every replica', () =>
+      it(`keeps each backlog and the copies on every replica${version === newestV1Version && !hasDurable ? ' @quick' : ''}`, () =>
         withClient(site.url(), async (nc, jsm) => {
           const names = followers.slice(0, 2).map(({ name }) => name);
           const awaitCopies = async (count: number) => {

@@ -27,7 +27,7 @@ describe('the restore of interest streams among ordinary ones', () => {
       await site.assertStreams(() => saved);
     });
 
-    it('keeps one behind the stream into which it republishes', async () => {
+    it('keeps one behind the stream into which it republishes @quick', async () => {
       await site.loseAll((name) => (name === 'S2' ? { republish: { src: 'S2.y', dest: 'S1.y' } } : alternating(name)));
       const uploads = listUploads(await site.repair(0, undefined, restore));
       assert.deepEqual([uploads[0], uploads[3]], ['S4', 'S2']);

@@ -92,7 +92,7 @@ function itLosesNoMessage(url: () => string, stream: ReturnType<typeof useRelaye
     assert.deepEqual(await stream.subjects(), [`${stream.name()}.*`]);
   });
 
-  it('is included in the safety backup if it arrives just before the placeholder subject is set', async () => {
+  it(`is included in the safety backup if it arrives just before the placeholder subject is set${tier} @quick`, async () => {
     await stream.create();
     const planned = await stream.plan();
     const isAcknowledged = stream.publishDuring('UPDATE');

@@ -20,7 +20,7 @@ import { defineSpaceTests } from './defineSpaceTests';
 
 for (const version of smallStoreVersions) {
   describe(`a restore with little storage on nats-server ${version}`, () => {
-    // One of these tests is @quick.
+    // One of these tests is @quick. The runner selects this file by that tag in its source.
     const store = defineSpaceTests(version);
 
     /** Checks that the plan rejects a replace, and that the server would indeed have rejected the upload. */
