@@ -81,7 +81,7 @@ for (const version of natsServerVersions)
       assert.deepEqual(await print(directory, '--identity', 'key'), await readWithClient());
     });
 
-    it(`does not warn of deleted messages in a chain whose stream has a limit${version.startsWith('2.14.') ? '' : ''}`, async () => {
+    it('does not warn of deleted messages in a chain whose stream has a limit @versions', async () => {
       await withClient(url(), (_, jsm) => jsm.streams.update('ORDERS', { max_msgs: 20 }));
       await backUp('--incremental');
       await change(3, 12);

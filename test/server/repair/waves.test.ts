@@ -266,7 +266,7 @@ for (const limit of ['max_streams: 6', 'max_file: 50MB']) {
   describe(`a repair in an account with ${limit}`, () => {
     const site = useWaveSite(newestVersion, 1, limitAccount(limit));
 
-    it(`swaps one stream at a time, each behind a fence${limit.startsWith('max_file') ? '' : ''}`, async () => {
+    it('swaps one stream at a time, each behind a fence', async () => {
       await site.recreateAll({ max_bytes: 10_000_000 });
       assert.deepEqual([...(await site.repair(0)).fenceCounts.values()], [1, 1, 1, 1]);
       await site.assertStreams();

@@ -56,7 +56,7 @@ describe('the public surface', () => {
       (taskSchemaOf(s).properties!['streams']!.items = { type: 'object' }),
   };
   for (const [expected, change] of Object.entries(breakingChanges)) {
-    it(`detects that ${expected} @full @full`, () => assert.deepEqual(findBreaksAfter(change), [expected]));
+    it(`detects that ${expected} @full`, () => assert.deepEqual(findBreaksAfter(change), [expected]));
   }
 
   describe('with a removed flag, a lost value and another default', () => {
