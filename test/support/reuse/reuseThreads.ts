@@ -94,6 +94,11 @@ function endRun(thread: threads.Worker): Promise<boolean> {
   });
 }
 
+/** Removes what `setEnvironmentData` has stored. The keys are kept, so that reused threads remove their values too. */
+export function clearEnvironmentData(): void {
+  for (const key of environmentData.keys()) threads.setEnvironmentData(key, undefined);
+}
+
 threads.Worker = ReusedWorker as unknown as typeof NewWorker;
 wrapMethod(threads, 'setEnvironmentData', (original) => (key, value) => {
   environmentData.set(key as Serializable, value as Serializable);

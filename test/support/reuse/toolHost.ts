@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import type { EventEmitter } from 'node:events';
 import { once } from 'node:events';
 import { LoadedBundle, replaceEnv } from './loadedBundle';
-import './reuseThreads';
+import { clearEnvironmentData } from './reuseThreads';
 
 export interface ToolStart {
   file: string;
@@ -40,6 +40,7 @@ async function runTool({ file, args, cwd, env, endMark }: ToolStart): Promise<vo
   idHolder.stdin.end();
   await Promise.all([bundle.end(), once(idHolder, 'exit')]);
   process.chdir('/');
+  clearEnvironmentData();
   process.stdout.write(`${String(exitCode).padStart(3)}${endMark}`);
   process.stderr.write(endMark);
 }
