@@ -10,7 +10,6 @@ import { getSeaweedFs } from '../tools/seaweedfs.mjs';
  * @property {string} variable Environment variable for its path. See test/support/servers/tools.ts.
  * @property {string} tests Description of the tests that need it.
  * @property {() => Promise<string>} fetch Returns the value of the variable.
- * @property {string} [serverVersion]
  */
 
 /**
@@ -22,7 +21,6 @@ const natsPrograms = [
     variable: natsServerVariable(version),
     tests: `tests on nats-server ${version}`,
     fetch: () => getNatsServer(version),
-    serverVersion: version,
   })),
   { variable: 'NATS_CLI', tests: `tests that use nats ${versions.natsCli}, which will fail`, fetch: getNatsCli },
   {
@@ -49,7 +47,7 @@ export class TestPrograms {
   /** @type {NodeJS.ProcessEnv} */
   env = {};
   /** @type {string[]} */
-  missingServers = [];
+  missing = [];
 
   /** @param {import('./tally.mjs').Tally} tally Records the programs that are unavailable. */
   constructor(tally) {
@@ -64,16 +62,16 @@ export class TestPrograms {
   async prepare(variables) {
     const needed = natsPrograms.filter(({ variable }) => variables?.includes(variable) ?? true);
     await Promise.all([...downloadedPrograms, ...needed].map((program) => this.fetchOnce(program)));
-    return { ...this.env, JETSTREAM_TEST_MISSING_SERVERS: this.missingServers.join(',') };
+    return { ...this.env, JETSTREAM_TEST_MISSING_PROGRAMS: this.missing.join(',') };
   }
 
   /** @param {Program} program */
   fetchOnce(program) {
-    return this.fetches.getOrInsertComputed(program, async ({ variable, tests, fetch, serverVersion }) => {
+    return this.fetches.getOrInsertComputed(program, async ({ variable, tests, fetch }) => {
       try {
         this.env[variable] = await fetch();
       } catch (error) {
-        if (serverVersion !== undefined) this.missingServers.push(serverVersion);
+        this.missing.push(variable);
         this.tally.recordMissingProgram(tests, messageOf(error));
       }
     });

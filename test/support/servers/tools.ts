@@ -13,11 +13,13 @@ interface ToolVersions {
 export const repositoryRoot = join(__dirname, '..', '..', '..', '..');
 
 const versions = JSON.parse(readFileSync(join(repositoryRoot, 'scripts', 'versions.json'), 'utf8')) as ToolVersions;
-const missingServerVersions = new Set((process.env['JETSTREAM_TEST_MISSING_SERVERS'] ?? '').split(',').filter(Boolean));
+/** Variables of the programs that the runner could not install. */
+const missingPrograms = new Set(process.env['JETSTREAM_TEST_MISSING_PROGRAMS']?.split(','));
+const serverVariableOf = (version: string) => `NATS_SERVER_${version.replaceAll('.', '_')}`;
 
 /** Server versions under test: the oldest supported, the newest with archive V1, and the newest with archive V2. */
 export const natsServerVersions: readonly string[] = versions.natsServer.filter(
-  (version) => !missingServerVersions.has(version),
+  (version) => !missingPrograms.has(serverVariableOf(version)),
 );
 
 /**
@@ -46,7 +48,7 @@ export function hasArchiveV2(version: string): boolean {
 }
 
 export function natsServerPath(version: string): string {
-  return resolveToolPath(`NATS_SERVER_${version.replaceAll('.', '_')}`, 'nats-server', version);
+  return resolveToolPath(serverVariableOf(version), 'nats-server', version);
 }
 
 /** Returns the path of the NATS CLI that is used to test backup interoperability. */
@@ -65,6 +67,8 @@ export const usedPrograms = new Set<string>();
 /** Returns the path in a variable. Without one, this blocks until the program is installed. */
 function resolveToolPath(variable: string, name: string, version: string): string {
   usedPrograms.add(variable);
+  if (missingPrograms.has(variable))
+    throw new Error(`${name} ${version} could not be installed. Set ${variable} to its path.`);
   const installer = join(repositoryRoot, 'scripts', 'tools', 'installNatsProgram.mjs');
   const install = () => execFileSync(process.execPath, [installer, name, version], { encoding: 'utf8' });
   const path = (process.env[variable] ||= install().trimEnd().split('\n').at(-1) ?? '');
