@@ -20,7 +20,7 @@ const mainOperations = /\/(delete|replace|replace-verified|replace-wave|replace-
 
 for (const { folder, record } of readFixtures()) {
   for (const operation of record.operations ?? []) {
-    // Only some releases are @quick.
+    // Only some releases are @quick. The runner selects this file by that tag in its source.
     const tier = mainOperations.test(operation.path) ? tierOfRelease(record.commit) : '@full';
     describe(`the interrupted operation that ${record.commit} left in ${operation.path} ${tier}`, () => {
       let site: ToolSite;

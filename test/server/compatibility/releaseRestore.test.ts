@@ -22,7 +22,7 @@ for (const { folder, record } of readFixtures()) {
   const targets = natsServerVersions.filter((each) => each.localeCompare(serverVersion, 'en', { numeric: true }) >= 0);
 
   for (const version of targets) {
-    // Only some releases are @quick.
+    // Only some releases are @quick. The runner selects this file by that tag in its source.
     const isOwnVersion = version === findTestedPatchVersion(serverVersion);
     const tier = isOwnVersion && version !== natsServerVersions[0] ? tierOfRelease(commit) : '@full';
     describe(`files written by ${commit} from nats-server ${serverVersion}, on nats-server ${version} ${tier}`, () => {

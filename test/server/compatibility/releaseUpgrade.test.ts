@@ -17,7 +17,7 @@ for (const { folder, record } of readFixtures()) {
   if (record.reset === undefined) continue;
   const { context, stream, recordedAt } = record.reset;
   const version = findTestedPatchVersion(record.serverVersion);
-  // Only some releases are @quick.
+  // Only some releases are @quick. The runner selects this file by that tag in its source.
   const tier = version === newestVersion ? tierOfRelease(record.commit) : '@full';
 
   describe(`a location with a reset accepted with ${record.commit} on nats-server ${record.serverVersion} ${tier}`, () => {

@@ -145,13 +145,16 @@ describe('the plan of a test run', () => {
     assert.deepEqual(listReleases(/interrupted operation/), [releaseCommits.at(-1)]);
   });
 
-  it('has recorded durations only for files that exist', async () => {
-    const files = new Set(filesOf(await plan('--full')));
+  it('has recorded timings only for the files of each tier', async () => {
     const { quick, full } = await readTimings();
 
-    assert.deepEqual(
-      Object.keys({ ...quick, ...full }).filter((name) => !files.has(name)),
-      [],
-    );
+    for (const [recorded, jobs] of [
+      [quick, await plan()],
+      [full, await plan('--full')],
+    ] as const) {
+      const files = new Set(filesOf(jobs));
+      const missing = Object.keys(recorded).filter((name) => !files.has(name));
+      assert.deepEqual(missing, [], 'If these files have left the tier on purpose, remove them from seconds.json.');
+    }
   });
 });
