@@ -73,7 +73,9 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
 
   const otherLocations = [findBackupLocation(invocation)];
   const startTime = performance.now();
-  const outcomes = await resolveOperations({ ...request, otherLocations, confirmed: destroyed }, plans, ctx);
+  // A follower can receive the messages that need a confirmation after the plan.
+  const confirmed = [...destroyed, ...(invocation.flags.confirm ?? [])];
+  const outcomes = await resolveOperations({ ...request, otherLocations, confirmed }, plans, ctx);
   const results = toStreamResolutions(outcomes);
   const reports = joinRestores(results, (performance.now() - startTime) / 1000).map((result) =>
     assessResolution(settings.context, result),

@@ -3,6 +3,7 @@ import { AckPolicy, RetentionPolicy, type StreamConfig } from 'nats';
 import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import { drainBacklog } from '../../../support/application/checkAftermath';
 import { describeServers, useSwapSite } from '../../../support/application/useSwapSite';
+import { answerOnTerminal } from '../../../support/cli/answerOnTerminal';
 import { numbered } from '../../../support/engine/useMergeSite';
 import { eventually } from '../../../support/eventually';
 import { buildDeniedUserConfig } from '../../../support/servers/limitedAccounts';
@@ -27,6 +28,8 @@ function useFilteredMirror(version: string, replicas: number, serverConfig?: str
   const awaitAllCopies = () => awaitCopies(backlog.length + unwanted.length + newer.length);
   return {
     site,
+    publish,
+    awaitCopies,
     /** Starts a restore, which continues after its upload only once the mirror has copied everything. */
     startRestore: () =>
       site.startHeld(restore, (step) => (step === 'directly after the upload' ? awaitAllCopies() : undefined)).ended,
@@ -119,6 +122,27 @@ describe(`the lifted limit of a filtered interest mirror on nats-server ${newest
     await site.run(0, 'restore', '--resolve', 'finish');
     await mirror.assertConfiguration({ max_msgs: 22 });
   });
+
+  for (const [outcome, confirmation, exitCode, messages] of [
+    ['is set back with --confirm', ['--confirm', 'ORDERS'], 0, 25],
+    ['stays lifted without --confirm', [], 1, 26],
+  ] as const)
+    it(`${outcome} if an unneeded copy arrives after the plan of the resolution`, async function () {
+      if (process.platform !== 'linux') this.skip();
+      await mirror.loseMirror({ max_msgs: 50 });
+      await withClient(site.url(), (_, jsm) => jsm.streams.purge('ORIGIN', { filter: 'ORIGIN.us' }));
+      await site.kill(restore, 'before the retention is set back');
+      const copyAndAgree = async () => {
+        await mirror.publish('ORIGIN.us', ['late']);
+        await mirror.awaitCopies(backlog.length + unwanted.length + newer.length + 1);
+        return 'y';
+      };
+
+      const args = ['restore', '--resolve', 'finish', ...site.target(), ...confirmation];
+      const { code, screen } = await answerOnTerminal(site.tool, args, { '[y/N]': copyAndAgree });
+
+      assert.deepEqual([code, (await site.readInfo()).state.messages], [exitCode, messages], screen);
+    });
 
   it('stays lifted if the user may not create the consumer of the sweep', async () => {
     await mirror.loseMirror({ max_msgs: 100 });
