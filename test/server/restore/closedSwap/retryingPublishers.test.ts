@@ -3,6 +3,7 @@ import { AckPolicy, RetentionPolicy, StoreCompression, type ConsumerConfig } fro
 import { drainConsumer } from '../../../support/application/checkAftermath';
 import { usePublishers } from '../../../support/application/usePublishers';
 import { backlog, describeServers, useSwapSite } from '../../../support/application/useSwapSite';
+import { eventually } from '../../../support/eventually';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { hasArchiveV2, newestV1Version, newestVersion } from '../../../support/servers/tools';
 import { moveLeader } from '../../../support/streams/moveLeader';
@@ -81,9 +82,15 @@ for (const version of ['2.12.15', newestV1Version, newestVersion])
             if (size === 1) await site.restart();
             const findLoss = async ([name, payloads]: [string, string[]]) => {
               if (replicas > 1)
-                await withClient(site.url(), async (nc) => {
+                await withClient(site.url(), async (nc, jsm) => {
                   await moveLeader(nc, 'STREAM', name);
                   await moveLeader(nc, 'CONSUMER', `${name}.worker`);
+                  // A replica whose catch-up has stalled counts no message for 5 s, which would end the drain.
+                  await eventually(async () => {
+                    const [stream, worker] = [await jsm.streams.info(name), await jsm.consumers.info(name, 'worker')];
+                    const evidence = JSON.stringify({ state: stream.state, cluster: stream.cluster, worker });
+                    assert.ok(worker.num_pending >= backlog.length + payloads.length, evidence);
+                  });
                 });
               const received = new Set(await drainConsumer(site.url(), name, 'worker'));
               const lost = [...backlog, ...payloads].filter((payload) => !received.has(payload));
