@@ -13,7 +13,7 @@ import { root } from '../launch.mjs';
  */
 
 /** Seconds within which each tier must finish on two idle cores, with the programs cached. */
-export const budgetSeconds = { quick: 240, full: 3 * 3600 };
+export const budgetSeconds = { quick: 240, full: 160 * 60 };
 
 const timingsFile = join(root, 'scripts', 'testRun', 'seconds.json');
 
