@@ -87,7 +87,8 @@ for (const version of ['2.12.15', newestV1Version, newestVersion])
                   await moveLeader(nc, 'CONSUMER', `${name}.worker`);
                   // A replica whose catch-up has stalled counts no message for 5 s, which would end the drain.
                   await eventually(async () => {
-                    const [stream, worker] = [await jsm.streams.info(name), await jsm.consumers.info(name, 'worker')];
+                    const stream = await jsm.streams.info(name);
+                    const worker = await jsm.consumers.info(name, 'worker');
                     const evidence = JSON.stringify({ state: stream.state, cluster: stream.cluster, worker });
                     assert.ok(worker.num_pending >= backlog.length + payloads.length, evidence);
                   });
