@@ -41,6 +41,43 @@ describe('unpacking a tar file', () => {
     assert.deepEqual(texts, ['gnu', 'pax', 'absolute', 'absolute']);
   });
 
+  /** Builds an extended header with one record, whose bytes are given in Latin-1. */
+  function buildPaxEntry(record: string): Buffer {
+    const entry = buildEntry({ path: 'PaxHeader/a', type: 'ExtendedHeader' }, ' '.repeat(record.length));
+    entry.write(record, 512, 'latin1');
+    return entry;
+  }
+
+  it('reads a file with a binary extended attribute, as macOS packs it', async () => {
+    await unpack(buildPaxEntry('40 SCHILY.xattr.com.apple.provenance=\xff\xfe\n'), buildEntry({ path: 'a' }, 'x'));
+    assert.equal(readFileSync(temp('out', 'a'), 'utf8'), 'x');
+  });
+
+  it('reports an invalid extended header as damage', async () => {
+    await assert.rejects(unpack(buildPaxEntry('99 path=a\n'), buildEntry({ path: 'a' }, 'x')), {
+      code: 'archiveDamaged',
+      message: /in\.tgz is damaged: an extended tar header is invalid/,
+    });
+  });
+
+  for (const type of ['NextFileHasLongPath', 'NextFileHasLongLinkpath'] as const) {
+    it(`rejects a name above 4 kB in an entry ${type}`, async () => {
+      const name = buildEntry({ path: '././@LongLink', type }, 'a/'.repeat(2049));
+      await assert.rejects(unpack(name, buildEntry({ path: 'a', type: 'SymbolicLink', linkpath: 'b' })), {
+        code: 'limitExceeded',
+        message: /in\.tgz has a name or link target of more than 4,096 bytes/,
+      });
+    });
+  }
+
+  it('rejects more symbolic links than it keeps in memory', async () => {
+    const link = buildEntry({ path: 'a', type: 'SymbolicLink', linkpath: 'b' });
+    await assert.rejects(unpack(Buffer.alloc(link.length * 50_001, link)), {
+      code: 'limitExceeded',
+      message: /more than 50,000 symbolic links/,
+    });
+  });
+
   it('rejects a path or hard link that leads out of the folder', async () => {
     writeFileSync(temp('private'), 'text');
     await assert.rejects(unpack(buildEntry({ path: 'a/../../outside' }, 'x')), { code: 'notABackup' });

@@ -4,6 +4,7 @@ import { createGunzip } from 'node:zlib';
 import { Header, Pax, type HeaderData } from 'tar/core/raw';
 import { BackupError, messageOf } from '../../errors';
 import { throwIfAborted } from '../../util/async/abort';
+import { groupDigits } from '../../util/text/format';
 import { readCompressionFormat } from '../compressionFormat';
 import { fileError, systemErrorCodeOf } from '../fileError';
 
@@ -12,6 +13,9 @@ const chunkBytes = 256 * 1024;
 
 /** Maximum size of an entry that describes the next one, such as a long file name. */
 const maxMetadataBytes = 1024 * 1024;
+
+/** Maximum size of a name or link target, which is that of a path on Linux. */
+const maxNameBytes = 4096;
 
 interface TarEntry {
   /** Path as it is stored. It can be absolute or contain `..`. */
@@ -27,7 +31,7 @@ interface TarEntry {
 /**
  * Reads a tar file, compressed with gzip or not, as GNU tar and bsdtar write it. Memory use does not depend on its size.
  *
- * @throws BackupError `archiveTruncated`, `archiveDamaged`, `fileAccess`, `cancelled`
+ * @throws BackupError `archiveTruncated`, `archiveDamaged`, `limitExceeded`, `fileAccess`, `cancelled`
  */
 export async function* readTarEntries(file: string, signal?: AbortSignal): AsyncGenerator<TarEntry, void> {
   const isCompressed = (await readCompressionFormat(file)) === 'gzip';
@@ -45,7 +49,7 @@ export async function* readTarEntries(file: string, signal?: AbortSignal): Async
       const start = reader.position;
       if (type === undefined) {
         if (size > maxMetadataBytes) throw damagedError(file, 'an extended tar header is too large');
-        overrides = { ...overrides, ...parseOverrides(header, (await reader.read(size)).toString()) };
+        overrides = { ...overrides, ...parseOverrides(header, await reader.read(size), file) };
       } else {
         const path = overrides.path ?? header.path ?? '';
         const target = overrides.linkpath ?? header.linkpath ?? '';
@@ -71,17 +75,26 @@ function entryTypeOf({ type }: Header): TarEntry['type'] | undefined {
   return type === 'Directory' || type === 'GNUDumpDir' ? 'folder' : type === 'Link' ? 'hardLink' : 'other';
 }
 
-function parseOverrides({ type }: Header, text: string): HeaderData {
-  const [name = ''] = text.split('\0', 1);
+function parseOverrides(header: Header, bytes: Buffer, file: string): HeaderData {
+  const { path, linkpath, size } = parseExtendedHeader(header, bytes, file);
+  if ([path, linkpath].some((name = '') => Buffer.byteLength(name) > maxNameBytes)) {
+    const text = `${file} has a name or link target of more than ${groupDigits(maxNameBytes)} bytes. Pack only the backup's folder.`;
+    throw new BackupError('limitExceeded', text);
+  }
+  return { ...(path && { path }), ...(linkpath && { linkpath }), ...(size && { size }) };
+}
+
+function parseExtendedHeader({ type }: Header, bytes: Buffer, file: string): HeaderData {
+  const name = bytes.toString('utf8', 0, bytes.includes(0) ? bytes.indexOf(0) : undefined);
   if (type === 'NextFileHasLongPath' || type === 'OldGnuLongPath') return { path: name };
   if (type === 'NextFileHasLongLinkpath') return { linkpath: name };
   if (type === 'GlobalExtendedHeader') return {};
-  const { path, linkpath, size } = Pax.parse(text);
-  return {
-    ...(path && { path: String(path) }),
-    ...(linkpath && { linkpath: String(linkpath) }),
-    ...(size && { size }),
-  };
+  try {
+    // The records are not text: bsdtar, and GNU tar with --xattrs, store binary attributes in them.
+    return Pax.parseBytes(bytes);
+  } catch (error) {
+    throw damagedError(file, `an extended tar header is invalid (${messageOf(error)})`);
+  }
 }
 
 function decodeHeader(block: Buffer, file: string): Header {

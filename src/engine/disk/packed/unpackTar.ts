@@ -14,6 +14,9 @@ import { readTarEntries } from './readTarEntries';
 /** Maximum number of files and folders, which is above the number that a manifest can list. */
 const maxEntries = 2_000_000;
 
+/** Maximum number of symbolic links and special files. Their names and targets are kept in memory. */
+const maxSkippedEntries = 50_000;
+
 /** Disk space that unpacking leaves free for other programs. */
 const minFreeBytes = 64 * 1024 * 1024;
 
@@ -39,13 +42,11 @@ export async function unpackTar(file: string, folder: string, signal?: AbortSign
   const skipped: SkippedEntry[] = [];
   let entries = 0;
   for await (const { path: storedPath, type, target, size, contents } of readTarEntries(file, signal)) {
-    if (++entries > maxEntries) {
-      const text = `${file} has more than ${groupDigits(maxEntries)} entries. Unpack it with tar, and choose the backup's folder.`;
-      throw new BackupError('limitExceeded', text);
-    }
+    if (++entries > maxEntries) throw tooManyError(file, maxEntries, 'entries');
     const path = resolveEntryPath(file, folder, storedPath);
     if (type === 'other') {
-      skipped.push({ path, target });
+      if (skipped.push({ path, target }) > maxSkippedEntries)
+        throw tooManyError(file, maxSkippedEntries, 'symbolic links');
       continue;
     }
     await withFileErrors(`unpack ${file}`, path, async () => {
@@ -58,6 +59,11 @@ export async function unpackTar(file: string, folder: string, signal?: AbortSign
     });
   }
   return skipped;
+}
+
+function tooManyError(file: string, max: number, things: string): BackupError {
+  const text = `${file} has more than ${groupDigits(max)} ${things}. Unpack it with tar, and choose the backup's folder.`;
+  return new BackupError('limitExceeded', text);
 }
 
 /** Resolves a stored path inside the folder. Like tar, it treats an absolute path as relative. */
