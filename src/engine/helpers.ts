@@ -19,6 +19,7 @@ export {
   traitsOf,
   withAsOf,
 } from './storage/address';
+export { describeInvalidProxy, readProxySetting } from './storage/proxySetting';
 export { isServerSideEncryption } from './storage/s3Settings';
 export { onAbort, withTimeout } from './util/async/abort';
 export { CoalescingRunner } from './util/async/coalescingRunner';

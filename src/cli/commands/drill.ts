@@ -1,5 +1,7 @@
+import * as http from 'node:http';
 import {
   assessDrill,
+  BackupError,
   drill,
   formatDrillReport,
   messageOf,
@@ -7,7 +9,7 @@ import {
   type DrillResult,
   type OperationContext,
 } from '../../engine';
-import { escapeMarkdown, replaceFile } from '../../engine/helpers';
+import { describeInvalidProxy, escapeMarkdown, readProxySetting, replaceFile } from '../../engine/helpers';
 import { runForAccounts } from '../accounts/runForAccounts';
 import { readBeforeTime } from '../applyAsOf';
 import { confirmOnTerminal } from '../approvePlan';
@@ -67,8 +69,25 @@ async function approveDownload(
   const isApproved =
     invocation.flags['allow-download'] === true ||
     (await confirmOnTerminal(`nats-server ${version} is not installed. Download and run ${url}?`, ctx.signal));
-  if (isApproved) printLog(invocation, 'info', `Downloading ${url}`);
-  else
+  if (!isApproved) {
     printLog(invocation, 'warning', `nats-server ${version} is not installed. To download it, add --allow-download.`);
-  return isApproved;
+    return false;
+  }
+  routeFetchThroughProxy();
+  printLog(invocation, 'info', `Downloading ${url}`);
+  return true;
+}
+
+/**
+ * Makes `fetch` use the proxy of the environment. VS Code does that for the extension.
+ *
+ * @throws BackupError `invalidOption`
+ */
+function routeFetchThroughProxy(): void {
+  const setting = readProxySetting();
+  if (setting === undefined) return;
+  if (setting.url === undefined) throw new BackupError('invalidOption', describeInvalidProxy(setting));
+  // The typings are those of Node.js 22, on which the extension runs.
+  const { setGlobalProxyFromEnv } = http as unknown as { setGlobalProxyFromEnv: (env: NodeJS.ProcessEnv) => void };
+  setGlobalProxyFromEnv({ https_proxy: setting.url.href, no_proxy: setting.exceptions });
 }

@@ -32,6 +32,8 @@ export interface S3Settings {
   proxy?: string | undefined;
   /** VS Code's `http.noProxy`: the hosts that never use the proxy, separated by commas. Default: `NO_PROXY`. */
   noProxy?: string | undefined;
+  /** Whether `localhost` and its addresses never use the proxy, as in VS Code. Default: false, as in the AWS CLI. */
+  skipsProxyForLoopback?: boolean | undefined;
   /**
    * Time in milliseconds after which a request that transfers nothing is retried. Uploads in progress extend it.
    * Default: 15,000.

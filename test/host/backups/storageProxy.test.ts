@@ -32,12 +32,12 @@ describe("a remote backup location with VS Code's proxy settings", () => {
     await setUserSetting('backupLocations', undefined);
   });
 
-  it('uses the proxy, except for a host in http.noProxy', async function () {
-    // The test runner has 127.0.0.1 in NO_PROXY, and macOS has no other loopback address.
+  it('uses the proxy, except for a host in http.noProxy or for 127.0.0.1', async function () {
+    // VS Code uses no proxy for 127.0.0.1, and macOS has no other loopback address.
     if (process.platform === 'darwin') this.skip();
     const host = '127.0.0.2';
     const authority = createCertificate('authority');
-    const certificate = createCertificate('s3', { issuer: authority, names: [host] });
+    const certificate = createCertificate('s3', { issuer: authority, names: [host, '127.0.0.1'] });
     const front = track(await startTlsFront(certificate, new URL(s3.endpoint).host, `${host}:0`));
     const blocked = track(
       await listenOnLoopback(
@@ -66,5 +66,6 @@ describe("a remote backup location with VS Code's proxy settings", () => {
     await assert.rejects(backUpTo(front), { code: 'storageUnavailable', message: /status 403.*"http\.noProxy"/ });
     await setHttpSetting('noProxy', [host]);
     await backUpTo(front);
+    await backUpTo(track(await startTlsFront(certificate, new URL(s3.endpoint).host)));
   });
 });

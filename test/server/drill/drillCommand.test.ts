@@ -2,10 +2,13 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import type { DrillResult } from '../../../src/engine/results/drillResults';
 import type { BackupResult } from '../../../src/engine/results/runResults';
+import { useCleanUp } from '../../support/disk/cleanUp';
 import { testKey } from '../../support/encryption/testKeys';
 import { makeUnrestorable } from '../../support/engine/drillRun';
 import { useTool } from '../../support/engine/useTool';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
+import { createCertificate } from '../../support/servers/network/certificates';
+import { startHttpProxy, startTlsFront } from '../../support/servers/network/httpProxy';
 import { useReleaseServer } from '../../support/servers/releaseServer';
 import { natsServerPath, natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -14,6 +17,7 @@ const version = natsServerVersions.at(-1) ?? '';
 
 describe('a drill with the command-line tool', () => {
   const { folder, env, start, run, runWithJson } = useTool();
+  const cleanUp = useCleanUp();
   const releases = useReleaseServer(version);
   let server: NatsServer;
   const backUp = (...args: string[]) => run(0, 'backup', '--server', server.url, '--name', 'prod', ...args);
@@ -81,6 +85,24 @@ describe('a drill with the command-line tool', () => {
     assert.deepEqual(releases.requests, []);
     await run(0, 'drill', '--name', 'prod', '--allow-download');
     assert.ok(existsSync(folder('.cache', 'jetstream-backup', 'nats-server', version, 'nats-server')));
+  });
+
+  it('downloads a server through the proxy, and names a variable that is not its URL', async () => {
+    await backUp();
+    const authority = createCertificate('authority');
+    const certificate = createCertificate('releases', { issuer: authority, names: ['127.0.0.1'] });
+    const front = cleanUp(await startTlsFront(certificate, new URL(releases.url()).host), (each) => each.stop());
+    const proxy = cleanUp(await startHttpProxy(), (each) => each.stop());
+    proxy.routes.set(front.address, front.address);
+    writeFileSync(folder('ca.pem'), authority.cert);
+    const download = async (proxyUrl: string) => {
+      const variables = { NODE_EXTRA_CA_CERTS: folder('ca.pem'), HTTPS_PROXY: proxyUrl };
+      Object.assign(env, { ...variables, JETSTREAM_BACKUP_RELEASES_URL: `https://${front.address}` });
+      return await start('drill', '--name', 'prod', '--allow-download').ended;
+    };
+    assert.match((await download(`socks5://${proxy.address}`)).log, /HTTPS_PROXY is not the URL of an HTTP proxy/);
+    assert.equal((await download(proxy.address)).code, 0);
+    assert.deepEqual(new Set(proxy.requests), new Set([front.address]));
   });
 
   it('rejects an invalid version and a location without backups', async () => {

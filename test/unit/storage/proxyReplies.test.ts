@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import { createServer as createTcpServer } from 'node:net';
-import { DeleteObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3';
+import { CreateMultipartUploadCommand, DeleteObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3';
 import { readObject } from '../../../src/engine/storage/s3/downloadObject';
 import { S3Bucket } from '../../../src/engine/storage/s3/s3Bucket';
 import { neverAborted } from '../../../src/engine/util/async/abort';
@@ -50,6 +50,8 @@ describe('a success through a proxy that is labeled as HTML', () => {
       read: () => readObject(call, 100),
       upload: () =>
         bucket.request(call, 'PutObject', (client) => client.send(new PutObjectCommand({ ...input, Body: 'x' }))),
+      startUpload: () =>
+        bucket.request(call, 'PutObject', (client) => client.send(new CreateMultipartUploadCommand(input))),
       remove: () => bucket.request(call, 'DeleteObject', (client) => client.send(new DeleteObjectCommand(input))),
     };
   }
@@ -66,6 +68,12 @@ describe('a success through a proxy that is labeled as HTML', () => {
       await (await replyWith(status, headers)).remove();
     });
   }
+
+  it('accepts the start of a multipart upload from Google Cloud Storage', async () => {
+    const result = '<InitiateMultipartUploadResult><UploadId>7</UploadId></InitiateMultipartUploadResult>';
+    const operations = await replyWith(200, { 'x-guploader-uploadid': 'A' }, result);
+    assert.equal((await operations.startUpload()).UploadId, '7');
+  });
 
   it('reads an object that is a web page', async () => {
     const etag = `"${createHash('md5').update(page).digest('hex')}"`;

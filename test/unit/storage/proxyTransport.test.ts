@@ -126,6 +126,18 @@ describe('object storage with a proxy', () => {
     await open(service, { proxy: `socks5://${proxy.address}` })();
   });
 
+  it('prefers the lowercase variables, as the AWS CLI does', async function () {
+    if (process.platform === 'win32') this.skip();
+    Object.assign(process.env, { https_proxy: process.env['HTTPS_PROXY'], HTTPS_PROXY: `http://${blocked.address}` });
+    Object.assign(process.env, { no_proxy: '127.0.0.2', NO_PROXY: '127.0.0.1' });
+    await assert.rejects(open(service)(), { message: /status 403.* add 127\.0\.0\.1 to no_proxy\.$/ });
+  });
+
+  it('connects directly to a loopback address if the front end has that convention', async () => {
+    await open(service, { skipsProxyForLoopback: true })();
+    assert.deepEqual(proxy.requests, []);
+  });
+
   it('names the setting that replaces NO_PROXY', async () => {
     await assert.rejects(open(service, { noProxy: '127.0.0.2' })(), { message: / to the setting "http\.noProxy"\.$/ });
   });

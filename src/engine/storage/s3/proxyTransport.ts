@@ -6,6 +6,7 @@ import { BlockList, isIP, type Socket } from 'node:net';
 import { unescape } from 'node:querystring';
 import { messageOf } from '../../errors';
 import { escapeInvisible } from '../../util/text/escape';
+import { describeInvalidProxy, type ProxySetting } from '../proxySetting';
 import {
   isCertificateError,
   isUnreachable,
@@ -15,17 +16,6 @@ import {
   type ProxiedReply,
 } from './diagnoseFailure';
 import { HttpTransport, StallError, withoutBrackets, type SendOptions } from './httpTransport';
-
-interface ProxySetting {
-  /** The URL as the user wrote it. It can contain a password. */
-  url: string;
-  /** Name of the variable or setting with the URL, for error messages. */
-  source: string;
-  /** The hosts that never use the proxy, in the format of `NO_PROXY`. */
-  exceptions: string;
-  /** Name of the variable or setting with those hosts, for error messages. */
-  exceptionsSource: string;
-}
 
 /** Stall timeouts in which a tunnel must be open. That takes two connections, so it exceeds the limit for a direct one. */
 const tunnelPeriods = 1 / 2;
@@ -50,7 +40,7 @@ export class ProxyTransport {
     agentOptions: AgentOptions,
     periodMs: number,
   ) {
-    const url = parseProxyUrl(setting.url);
+    const { url } = setting;
     // The library's `getName` is typed with options that only it passes.
     const agents = url && { httpAgent: new HttpAgent(), httpsAgent: new TunnelAgent(url, agentOptions) as HttpAgent };
     this.proxy = agents && { url, transport: new HttpTransport(agents, periodMs, tunnelPeriods) };
@@ -84,12 +74,8 @@ export class ProxyTransport {
 
   private async sendThroughProxy(request: HttpRequest, options: SendOptions): Promise<{ response: HttpResponse }> {
     const bypass = `To connect directly, add ${withoutBrackets(request.hostname)} to ${this.setting.exceptionsSource}.`;
-    if (this.proxy === undefined) {
-      const text =
-        `${this.setting.source} is not the URL of an HTTP proxy. Write it as http://host:port, ` +
-        `optionally with a percent-encoded user:password@ before the host. ${bypass}`;
-      throw new ProxyError({ recovery: 'none', text });
-    }
+    if (this.proxy === undefined)
+      throw new ProxyError({ recovery: 'none', text: `${describeInvalidProxy(this.setting)} ${bypass}` });
     const { url, transport } = this.proxy;
     try {
       const { response } = await transport.handle(request, options);
@@ -164,22 +150,15 @@ function diagnoseProxyFailure(error: unknown, { origin, username }: URL, source:
  * request with a web page or plain text. The services send their errors as XML or JSON.
  */
 function isProxyReply({ method }: HttpRequest, { statusCode, headers }: HttpResponse): boolean {
-  if ('x-amz-request-id' in headers) return false;
-  // Google Cloud Storage labels even an empty success as HTML. A page can have an ETag too, but not in the form of an object's.
+  // Google Cloud Storage labels its multipart replies as HTML, but marks them with its own header.
+  if ('x-amz-request-id' in headers || 'x-guploader-uploadid' in headers) return false;
+  // It labels even an empty success as HTML. A page can have an ETag too, but not in the form of an object's.
   const { etag, 'content-length': length } = headers;
   const seemsEmpty = statusCode === 204 || (length === undefined ? etag !== undefined : length === '0');
   const isWrite = method !== 'GET' && method !== 'HEAD';
   if (statusCode < 300 && ((isWrite && seemsEmpty) || /^"?[\da-f]{32}\b/i.test(etag ?? ''))) return false;
   const type = headers['content-type'] ?? '';
   return type.startsWith('text/html') || (type.startsWith('text/plain') && (statusCode === 403 || statusCode >= 500));
-}
-
-function parseProxyUrl(text: string): URL | undefined {
-  const withScheme = text.includes('://') ? text : `http://${text.trim()}`;
-  const url = URL.canParse(withScheme) ? new URL(withScheme) : undefined;
-  if (url === undefined || !/^https?:$/.test(url.protocol)) return undefined;
-  // With an unencoded `/`, `?` or `#` in the password, the user name would be taken for the host.
-  return (url.pathname + url.search + url.hash).includes('@') ? undefined : url;
 }
 
 /** Returns whether a list has `*`, the host or one of its parent domains, with or without the port, or a range with it. */

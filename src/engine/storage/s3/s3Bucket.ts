@@ -2,6 +2,7 @@ import { S3Client } from '@aws-sdk/client-s3';
 import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent, type AgentOptions } from 'node:https';
 import { rootCertificates } from 'node:tls';
+import { omitExpiredFromBundle } from '../../disk/authorities/certificates';
 import {
   getSystemAuthorities,
   reloadSystemAuthorities,
@@ -14,6 +15,7 @@ import { retry } from '../../util/async/retry';
 import { Semaphore } from '../../util/async/semaphore';
 import { createClientTlsContext } from '../../util/createClientTlsContext';
 import type { S3Settings } from '../s3Settings';
+import { readProxySetting } from '../proxySetting';
 import { isStorageFailure, type StoredFile } from '../storage';
 import { omitOperationId } from './commandHeaders';
 import { diagnoseFailure, ProxyError, toStorageError, type S3Action } from './diagnoseFailure';
@@ -224,22 +226,15 @@ export async function createClient(
 
 /** Returns undefined, and loads no code, if no proxy is set. */
 async function createProxyTransport(
-  { proxy, noProxy }: S3Settings,
+  settings: S3Settings,
   direct: HttpTransport,
   options: AgentOptions,
   stallTimeoutMs: number,
 ): Promise<ProxyTransport | undefined> {
-  const url = proxy ?? readEnvironment('HTTPS_PROXY', 'https_proxy');
-  if (url === undefined) return undefined;
-  const source = proxy === undefined ? 'HTTPS_PROXY' : 'the setting "http.proxy"';
-  const exceptions = noProxy ?? readEnvironment('NO_PROXY', 'no_proxy') ?? '';
-  // The setting replaces the variable, so advice to change the variable would have no effect then.
-  const exceptionsSource =
-    noProxy === undefined
-      ? `NO_PROXY${proxy === undefined ? '' : ' or the setting "http.noProxy"'}`
-      : 'the setting "http.noProxy"';
+  const setting = readProxySetting(settings);
+  if (setting === undefined) return undefined;
   const { ProxyTransport } = await import('./proxyTransport.js');
-  return new ProxyTransport({ url, source, exceptions, exceptionsSource }, direct, options, stallTimeoutMs);
+  return new ProxyTransport(setting, direct, options, stallTimeoutMs);
 }
 
 function parseOrigin(endpoint: string): string {
@@ -258,5 +253,5 @@ async function createTlsContext(authoritiesFile: string | undefined) {
   const ca = await readSmallFile(authoritiesFile, maxAuthoritiesBytes).catch((error: unknown) => {
     throw new BackupError('storageUnavailable', `the AWS CA bundle is not readable. ${messageOf(error)}`);
   });
-  return createClientTlsContext({ ca, allowPartialTrustChain: true });
+  return createClientTlsContext({ ca: await omitExpiredFromBundle(String(ca)), allowPartialTrustChain: true });
 }

@@ -137,13 +137,14 @@ function toS3Settings(location: RemoteLocation, credentials: S3Credentials | und
 }
 
 /** Returns VS Code's proxy settings. VS Code applies them only to the extension host's main thread, not to workers. */
-function readProxySettings(): Pick<S3Settings, 'proxy' | 'noProxy'> {
+function readProxySettings(): Pick<S3Settings, 'proxy' | 'noProxy' | 'skipsProxyForLoopback'> {
   const http = workspace.getConfiguration('http');
   const proxy = http.get<unknown>('proxy');
   const noProxy = http.get<unknown>('noProxy');
   return {
     proxy: (typeof proxy === 'string' && proxy.trim()) || undefined,
     noProxy: (Array.isArray(noProxy) && noProxy.join(',')) || undefined,
+    skipsProxyForLoopback: true,
   };
 }
 
