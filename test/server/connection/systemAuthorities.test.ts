@@ -80,6 +80,19 @@ describe("the system's certificate authorities", () => {
     });
   });
 
+  for (const source of ['SSL_CERT_FILE', 'ca'])
+    it(`do not let an expired authority in ${source} hide its renewal @quick`, async () => {
+      const root = createCertificate('root');
+      const expired = createCertificate('issuer', { issuer: root, isAuthority: true, expired: true });
+      const renewed = createCertificate('issuer', { issuer: root, isAuthority: true });
+      const { cert, key } = createCertificate('server', { issuer: renewed, names: ['127.0.0.1'] });
+      const files = `cert_file: "${routes.writePem(cert + renewed.cert)}", key_file: "${routes.writePem(key)}"`;
+      const { url } = await routes.startServer(`tls { ${files}, timeout: 30 }\n`);
+      const file = routes.writePem(expired.cert + root.cert);
+      if (source !== 'ca') replace(process.env, source, file);
+      await routes.connect({ url, ...(source === 'ca' && { ca: file }) });
+    });
+
   it('do not make a certificate valid for another name', async () => {
     const { url, ca } = await startServer();
     replace(process.env, 'SSL_CERT_FILE', ca);

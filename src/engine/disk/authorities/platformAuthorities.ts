@@ -1,4 +1,5 @@
 import tls from 'node:tls';
+import { splitCertificates } from './certificates';
 
 /** Returns whether the operating system keeps its certificate authorities in a store instead of PEM files. */
 export function hasPlatformStore(): boolean {
@@ -13,12 +14,4 @@ export function readPlatformAuthorities(): string[] {
   } catch {
     return [];
   }
-}
-
-/** Returns each certificate in PEM text, with uniform line breaks so that equal certificates are equal strings. */
-export function splitCertificates(text: string): string[] {
-  return [...text.matchAll(/-----BEGIN CERTIFICATE-----([^-]+)-----END CERTIFICATE-----/g)].map(([, body = '']) => {
-    const lines = body.replace(/\s+/g, '').replace(/.{1,64}/g, '$&\n');
-    return `-----BEGIN CERTIFICATE-----\n${lines}-----END CERTIFICATE-----\n`;
-  });
 }

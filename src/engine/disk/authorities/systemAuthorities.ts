@@ -3,7 +3,8 @@ import { delimiter, join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { messageOf } from '../../errors';
-import { hasPlatformStore, readPlatformAuthorities, splitCertificates } from './platformAuthorities';
+import { omitExpired, splitCertificates } from './certificates';
+import { hasPlatformStore, readPlatformAuthorities } from './platformAuthorities';
 import { readSmallFile } from '../readJson';
 
 /** The certificate authorities that this computer trusts in addition to those built into Node. */
@@ -80,7 +81,7 @@ async function readAuthorities(includesSlowSources: boolean): Promise<SystemAuth
   if (includesSlowSources) for (const certificate of readPlatformAuthorities()) certificates.add(certificate);
   // Omit Node's own authorities, because parsing them again would block the thread at every connection.
   for (const certificate of rootCertificates.flatMap(splitCertificates)) certificates.delete(certificate);
-  const authorities = { certificates: [...certificates], problems };
+  const authorities = { certificates: await omitExpired(certificates), problems };
   setEnvironmentData(inheritanceKey, authorities);
   return authorities;
 }

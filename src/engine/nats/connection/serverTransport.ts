@@ -2,6 +2,7 @@ import { ErrorCode, NatsError, type ConnectionOptions, type ServerInfo } from 'n
 import { NodeTransport } from 'nats/lib/src/node_transport';
 import { connect as connectSocket, isIP, type Socket } from 'node:net';
 import { checkServerIdentity, connect as connectTls, type SecureContext, type TLSSocket } from 'node:tls';
+import { omitExpiredFromBundle } from '../../disk/authorities/certificates';
 import { getSystemAuthorities, trustsSystemIntermediates } from '../../disk/authorities/systemAuthorities';
 import type { SocksProxy, TlsSettings } from '../../model';
 import { onAbort } from '../../util/async/abort';
@@ -247,7 +248,8 @@ function waitForSocketEvent<T extends Socket>(socket: T, event: 'connect' | 'sec
  */
 async function createTlsContext({ ca, cert, key }: Omit<TlsSettings, 'handshakeFirst'>): Promise<SecureContext> {
   const identity = { ...(cert === undefined ? {} : { cert }), ...(key === undefined ? {} : { key }) };
-  if (ca !== undefined) return createClientTlsContext({ ...identity, ca, allowPartialTrustChain: true });
+  if (ca !== undefined)
+    return createClientTlsContext({ ...identity, ca: await omitExpiredFromBundle(ca), allowPartialTrustChain: true });
   const { certificates } = await getSystemAuthorities();
   const allowPartialTrustChain = certificates.length > 0 && trustsSystemIntermediates();
   const context = createClientTlsContext({ ...identity, allowPartialTrustChain });
