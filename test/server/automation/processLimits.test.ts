@@ -51,6 +51,17 @@ describe('a process that runs out of resources', () => {
     assert.deepEqual(await readFailures(), []);
   });
 
+  it('exits with 1 and names the cause on a processor without SSE4.1', async function () {
+    if (process.arch !== 'x64') this.skip();
+    for (const args of [['verify', set], ['backup']]) {
+      const { code, output } = await runCli('-c 0', ['--no-enable-sse4-1'], ...args);
+      assert.equal(code, 1, output);
+      assert.match(output, /needs a processor with SSE4\.1/);
+      assert.doesNotMatch(output, /damaged|another backup|internal/);
+    }
+    assert.deepEqual(await readFailures(), []);
+  });
+
   it('still reports damage in the files that it could check', async () => {
     truncateSync(join(set, 'config', 'stream_ORDERS.json'), 10);
     const { code, output } = await verifyWithoutMemory();

@@ -102,7 +102,7 @@ let cachedInstance: Wasm | undefined;
 /**
  * Returns this thread's instance, and creates it on first use.
  *
- * @throws BackupError `outOfResources` if its memory cannot be reserved.
+ * @throws BackupError `outOfResources` if its memory cannot be reserved, or the processor lacks its vector instructions.
  */
 export function loadWasm(): Wasm {
   return (cachedInstance ??= new Wasm(instantiate()));
@@ -110,15 +110,22 @@ export function loadWasm(): Wasm {
 
 /** Minimal WebAssembly typings. The standard ones are part of the DOM library, which the engine does not include. */
 interface WebAssemblyApi {
+  CompileError: ErrorConstructor;
   Module: new (code: Uint8Array) => object;
   Instance: new (module: object) => { exports: unknown };
 }
 
 function instantiate(): WasmExports {
-  const { Module, Instance } = (globalThis as unknown as { WebAssembly: WebAssemblyApi }).WebAssembly;
+  const { CompileError, Module, Instance } = (globalThis as unknown as { WebAssembly: WebAssemblyApi }).WebAssembly;
   try {
     return new Instance(new Module(Buffer.from(wasmCode, 'base64'))).exports as WasmExports;
   } catch (cause) {
+    if (cause instanceof CompileError) {
+      const text =
+        'Checking archives needs a processor with SSE4.1 or other vector instructions. ' +
+        'In a virtual machine, choose the CPU type "host" or "x86-64-v2".';
+      throw new BackupError('outOfResources', text, { cause });
+    }
     if (!(cause instanceof RangeError)) throw cause;
     const text =
       `Could not reserve memory for checking archives (${messageOf(cause)}). Free some memory, or raise the limit on ` +
