@@ -1,3 +1,4 @@
+import { subtle } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
@@ -19,7 +20,7 @@ import type { CatalogSet, RestorePoint } from './restorePoint';
 
 const fileName = 'index.gz';
 /** The first line. Increment the number if the form of an entry changes. */
-export const indexHeading = Buffer.from('jetstream-backup index 4\n');
+export const indexHeading = Buffer.from('jetstream-backup index 5\n');
 const maxFileBytes = 64 * 1024 * 1024;
 const maxContentBytes = 256 * 1024 * 1024;
 
@@ -38,7 +39,7 @@ export interface IndexEntry {
 }
 
 /**
- * Returns the entries by folder name, or none if the index is missing, damaged, unreadable or from another release.
+ * Returns the entries by folder name, or none if the index is missing, damaged, edited, unreadable or from another release.
  *
  * @throws BackupError `cancelled`
  */
@@ -55,6 +56,8 @@ export async function readSetIndex(contextFolder: string, signal?: AbortSignal):
       at = content.indexOf('\n', start) + 1 || content.length;
       return content.subarray(start, at - 1);
     };
+    // The values of the entries are not validated, so an index that another program has edited must not be used.
+    if (readLine().toString() !== (await digestOf(content.subarray(at)))) return entries;
     while (at < content.length) {
       const line: unknown = parseReplyJson(readLine().toString());
       const { name, ...entry } = line as Omit<IndexEntry, 'encoded'> & { name: string };
@@ -78,12 +81,19 @@ export async function writeSetIndex(contextFolder: string, entries: ReadonlyMap<
       encoded,
       newline,
     ]);
-    const stored = await promisify(gzip)(Buffer.concat([indexHeading, ...lines.flat()]), { level: 3 });
+    const body = Buffer.concat(lines.flat());
+    const content = Buffer.concat([indexHeading, Buffer.from(await digestOf(body)), newline, body]);
+    const stored = await promisify(gzip)(content, { level: 3 });
     await locationOf(contextFolder).createCatalogFolder(contextFolder);
     await storageOf(contextFolder).write(catalogPath(contextFolder, fileName), stored);
   } catch {
     // The next reader tries again.
   }
+}
+
+/** Computes the second line, which is the SHA-256 of the later ones, outside the calling thread. */
+async function digestOf(body: Buffer): Promise<string> {
+  return Buffer.from(await subtle.digest('SHA-256', body)).toString('hex');
 }
 
 /** Returns whether a private catalog folder that this process creates would lock out the owner of the backups. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, join, relative, sep } from 'node:path';
-import { gzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { checkStatus, pruneSets } from '../../../src/engine';
 import { decodeCatalogSet, encodeCatalogSet, readSetIndex, writeSetIndex } from '../../../src/engine/catalog/setIndex';
 import { VerificationLog } from '../../../src/engine/catalog/logs/verificationLog';
@@ -59,13 +59,15 @@ describe('the index of sets', () => {
     assert.equal(statSync(indexFile()).mtimeMs, written);
   });
 
+  const edit = (stored: Buffer, text: string | RegExp, replacement: string) =>
+    gzipSync(String(gunzipSync(stored)).replaceAll(text, replacement));
   const faults: Record<string, (stored: Buffer) => Buffer> = {
     empty: () => Buffer.alloc(0),
     truncated: (stored) => stored.subarray(0, -9),
     'changed in one bit': (stored) => Buffer.from(stored).fill(stored[200]! ^ 1, 200, 201),
     'from a later release': () => gzipSync('jetstream-backup index 999\n'),
-    'not JSON': () => gzipSync('jetstream-backup index 4\ntext\ntext\n'),
-    'made of other JSON': () => gzipSync(`jetstream-backup index 4\n{"name":"${basename(sets[0]!)}"}\n{}\n`),
+    'edited to have a list of the wrong type': (stored) => edit(stored, '"streams":["A"]', '"streams":null'),
+    'edited to have a time of the wrong type': (stored) => edit(stored, /"started":("[^"]+"|\d+)/g, '"started":{}'),
   };
   for (const [name, damage] of Object.entries(faults)) {
     it(`is rebuilt if it is ${name}`, async () => {
