@@ -2,9 +2,9 @@ import { statSync } from 'node:fs';
 import { basename, sep } from 'node:path';
 import {
   BackupError,
+  checkContextFileName,
   configRoot,
   ContextStore,
-  findContextNameProblem,
   messageOf,
   readContextFile,
   type ContextFile,
@@ -45,13 +45,24 @@ export async function findContextArgument(invocation: Invocation): Promise<strin
 }
 
 /**
+ * Returns the context that the value of an option names.
+ *
+ * @throws BackupError `invalidOption`
+ */
+export function parseContextReference(value: string, option: string): ContextReference {
+  const reference = classifyContextValue(value, option);
+  if (reference.path !== undefined) checkContextFileName(reference.name);
+  return reference;
+}
+
+/**
  * Classifies a value as the NATS CLI does: an existing file whose name ends with `.json` is a context file, and the rest
  * of its name is the context's name. A value with a folder cannot be a name, so it is a path even if the file is missing.
  *
  * @param option Flag or variable that has the value, for errors.
  * @throws BackupError `invalidOption`
  */
-export function parseContextReference(value: string, option: string): ContextReference {
+export function classifyContextValue(value: string, option: string): ContextReference {
   const hasFolder = value.includes('/') || value.includes(sep);
   const hasExtension = value.endsWith('.json');
   if (!hasFolder && !(hasExtension && isExistingFile(value))) return { name: value };
@@ -62,10 +73,7 @@ export function parseContextReference(value: string, option: string): ContextRef
         ? `${option} is a folder, but only one context is possible here. Specify one of its files.`
         : `${option} must be a context's name, or the path of a file that ends with .json. No folder has that path either.`,
     );
-  const name = basename(value).replace(/(?<=.)\.json$/, '');
-  const problem = findContextNameProblem(name);
-  if (problem !== undefined) throw usageError(`The name of the file of ${option} ${problem}. Rename the file.`);
-  return { name, path: resolveLocalPath(value, option) };
+  return { name: basename(value).replace(/(?<=.)\.json$/, ''), path: resolveLocalPath(value, option) };
 }
 
 /** @throws BackupError `contextNotFound`, `invalidContext`, `invalidOption`, `fileAccess` */

@@ -1,10 +1,10 @@
 import { readdir } from 'node:fs/promises';
 import { basename, dirname, join, sep } from 'node:path';
-import { BackupError, ContextStore, listBackupNames, messageOf } from '../../engine';
+import { BackupError, ContextStore, findContextNameProblem, listBackupNames, messageOf } from '../../engine';
 import { foldCase, joinNames, matchesPattern } from '../../engine/helpers';
 import { applyAsOf } from '../applyAsOf';
 import { listCredentialSources } from '../connectionFields';
-import { findContext, parseContextReference } from '../findContext';
+import { classifyContextValue, findContext } from '../findContext';
 import { warnOfResult } from '../output';
 import { isContextFolder, resolveLocalPath, usageError, type Invocation } from '../readArguments';
 
@@ -40,7 +40,7 @@ export async function selectAccounts(
     return [...new Set(names)].map((name) => toInvocation(name, name));
   }
   const values = (await Promise.all(selection.values.map((value) => expandContext(value, invocation)))).flat();
-  const references = values.map((value) => parseContextReference(value, '--context'));
+  const references = values.map((value) => classifyContextValue(value, '--context'));
   const accounts = new Map(references.map(({ name, path }) => [path ?? name, name]));
   for (const [first, second] of Map.groupBy([...accounts], ([, name]) => foldCase(name)).values())
     if (first && second) {
@@ -91,11 +91,11 @@ async function expandContext(value: string, invocation: Invocation): Promise<str
     return files.map((file) => join(folder, file));
   }
   if (!(hasFolder ? basename(value) : value).includes('*')) return [value];
-  if (!hasFolder && !value.endsWith('.json'))
-    return match(
-      (await new ContextStore().list()).map(({ name }) => name),
-      value,
-    );
+  if (!hasFolder && !value.endsWith('.json')) {
+    const paths = new Map((await new ContextStore().list()).map(({ name, path }) => [name, path]));
+    // The path makes the account fail with the advice to rename its file.
+    return match([...paths.keys()], value).map((name) => (findContextNameProblem(name) && paths.get(name)) || name);
+  }
   const folder = resolveLocalPath(dirname(value), '--context');
   return match(await listContextFiles(folder, invocation), basename(value)).map((file) => join(folder, file));
 }

@@ -30,3 +30,14 @@ export function checkContextName(name: string): void {
   const message = `The context name ${JSON.stringify(name)} ${problem}. Choose another name.`;
   throw new BackupError('invalidOption', message, { option: 'name' });
 }
+
+/**
+ * Checks the name that a context file gives its context.
+ *
+ * @throws BackupError `invalidOption`
+ */
+export function checkContextFileName(name: string): void {
+  const problem = findContextNameProblem(name);
+  if (problem !== undefined)
+    throw new BackupError('invalidOption', `The name of the context file ${name}.json ${problem}. Rename the file.`);
+}

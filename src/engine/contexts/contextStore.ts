@@ -17,7 +17,7 @@ import {
   serializeContextFile,
   type ContextFile,
 } from './contextFile';
-import { checkContextName, findContextNameProblem } from './contextName';
+import { checkContextFileName, checkContextName } from './contextName';
 import { registerContextSecrets } from './registerContextSecrets';
 
 /** A context on disk, with its contents or the error that prevented reading it. */
@@ -53,8 +53,8 @@ export class ContextStore {
   }
 
   /**
-   * Lists all contexts, sorted by name. A damaged file is listed with its error. An empty file is skipped, as in the
-   * NATS CLI.
+   * Lists all contexts, sorted by name. A file that is damaged or has an invalid name is listed with its error. An
+   * empty file is skipped, as in the NATS CLI.
    *
    * @throws BackupError `fileAccess`
    */
@@ -62,7 +62,7 @@ export class ContextStore {
     const names = (await this.listFileNames())
       .filter((file) => file.endsWith('.json'))
       .map((file) => file.slice(0, -'.json'.length))
-      .filter((name) => findContextNameProblem(name) === undefined);
+      .filter((name) => name !== '');
     const entries = await Promise.all(names.sort().map((name) => this.readEntry(name)));
     return entries.filter((entry) => entry !== undefined);
   }
@@ -142,6 +142,7 @@ export class ContextStore {
     try {
       const text = await readContextText(path, name);
       if (text === undefined || text === '') return undefined;
+      checkContextFileName(name);
       return { name, path, file: parseAndRegisterSecrets(text, name) };
     } catch (error) {
       if (isBackupError(error)) return { name, path, error };

@@ -54,6 +54,19 @@ describe('the path of a context file', () => {
     }
   });
 
+  for (const [place, value] of [
+    ['etc', 'etc/'],
+    ['nats/context', '*'],
+  ] as const)
+    it(`fails alone if its name has a backslash, with --context ${value} @quick`, async function () {
+      if (process.platform === 'win32') this.skip();
+      writeContextFiles(folder(), { prod: { url: server.url } });
+      writeContext(`${place}/eu\\west.json`);
+      const { out, log } = await run(3, 'backup', '--context', value);
+      assert.match(out + log, /eu\\west\.json contains a slash or backslash\. Rename the file\./);
+      assert.deepEqual(listNames(), ['prod']);
+    });
+
   it('never falls back to the stored context that has the name of the file', async () => {
     writeContextFiles(folder(), { prod: { url: server.url } });
     const { log } = await run(1, 'export', '--context', 'missing/prod.json');
