@@ -4,6 +4,7 @@ import { isServerVersionAtLeast, minorVersionOf } from '../../util/serverVersion
 import { accountCreateRules, accountRules, describeMissingTier } from './server/accountRules';
 import { toUserConfiguration } from '../text/canonicalJson';
 import { consumerCreateRules, consumerRules, consumerUpdateRules } from './consumers/consumerRules';
+import { filterSubjectsOf } from '../fields/consumerSettings';
 import { diffConfigurations, type FieldDifference } from '../fields/differences';
 import { checkFieldType } from '../fields/fieldTypes';
 import { createViolation, type RuleContext, type ConfigurationRule, type RuleViolation } from './server/ruleContext';
@@ -269,8 +270,8 @@ function describeAcceptedChange(
   server: RuleContext,
 ): string | undefined {
   if (isCreate) return undefined;
-  if (kind === 'consumer' && field === 'filter_subject' && to === '>')
-    return 'An application that declares this consumer must use ">" too, because the server stops delivering to a consumer whose filter is removed.';
+  if (kind === 'consumer' && field.startsWith('filter_subject') && filterSubjectsOf({ [field]: to }).join() === '>')
+    return 'An application that declares this consumer must use this filter too, because the server stops delivering to a consumer whose filter is removed.';
   if (kind === 'stream' && field === 'first_seq')
     return 'Sequence numbers are unchanged, because first_seq applies only when a stream is created.';
   if (isIrreversibleField(kind, field) && to === true) return 'Once enabled, this setting cannot be disabled.';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { connect, type JetStreamManager, type NatsConnection } from 'nats';
+import { connect, consumerOpts, type JetStreamManager, type NatsConnection } from 'nats';
 import { applyConfiguration, planConfiguration } from '../../../../src/engine/jobs/recreate/configurationOperations';
 import type { JsonObject } from '../../../../src/engine/model';
 import { isServerVersionAtLeast } from '../../../../src/engine/util/serverVersion';
@@ -170,6 +170,31 @@ eachServerTiered('a commit that adds a subject to a stream and its consumer @ver
       assert.equal((await jsm.streams.getMessage('JOBS', { seq })).seq, seq);
     }
   });
+
+  it("lets a worker bind with the stream's subject after the filter is removed, and signals it @quick", async () => {
+    const stream = { name: 'JOBS', subjects: ['jobs.>'] };
+    await create(stream, worker);
+    assert.equal(await apply(stream, { ...worker, filter_subject: undefined }), '');
+    await jsm.streams.purge('JOBS');
+    const subscription = await nc
+      .jetstream()
+      .pullSubscribe('jobs.>', consumerOpts().bind('JOBS', 'worker').manualAck());
+    subscription.pull({ batch: 1 });
+    await eventually(async () => assert.equal((await jsm.consumers.info('JOBS', 'worker')).num_waiting, 1));
+    await nc.jetstream().publish('jobs.late', '');
+    await eventually(() => assert.equal(subscription.getReceived(), 1));
+  });
+
+  for (const wildcard of [{ filter_subject: '>' }, { filter_subject: '', filter_subjects: ['>'] }])
+    it(`keeps the spelling ${JSON.stringify(wildcard)} of a consumer whose file has no filter`, async () => {
+      await create(queue, { ...worker, ...wildcard });
+      assert.equal(await apply(queue, { ...worker, filter_subject: undefined, description: 'new' }), '');
+      const { config } = await jsm.consumers.info('JOBS', 'worker');
+      assert.deepEqual(
+        [config.filter_subject ?? '', config.filter_subjects],
+        [wildcard.filter_subject, wildcard.filter_subjects],
+      );
+    });
 
   it('waits for a consumer that releases the filter @quick', async () => {
     const other = { ...worker, durable_name: 'other', filter_subject: 'jobs.later' };
