@@ -21,9 +21,11 @@ import {
   configFolder,
   isConfigurationFileName,
   isPartialFolderName,
+  isSetFolderName,
   isSystemFolderName,
   manifestName,
   operationsFolderName,
+  overwrittenFolderName,
   streamNameOfStandaloneArchive,
   undoFolderName,
 } from '../layout/layout';
@@ -41,6 +43,7 @@ import { skippedFolderNames } from '../read/findBackups';
 import { addBackupJson, readDataConfigurations } from './fromData';
 import { readSetConfigurations } from './fromSet';
 import { readConfigurationFiles, readIfConfiguration, type CandidateReadResult } from './readConfigurationFiles';
+import { selectOwnFiles } from './selectOwnFiles';
 
 const maxConcurrentFolders = 16;
 
@@ -60,11 +63,13 @@ interface FolderSearch extends SearchHooks {
   root: string;
   /** Receives the links to folders, which are not followed. */
   links: FolderLink[];
+  /** Receives the sets that can belong to a location in the root, which are not read. Absent if they are read. */
+  storedSets?: FolderListing[];
 }
 
 /**
  * Collects configurations from a folder that is not a backup set: configuration files, stream data and archives.
- * Searches all subfolders too, including backup sets, but skips undo folders. A link that leads out of the folder is
+ * Searches all subfolders too, but skips undo folders, and the backups next to a user's own files. A link that leads out of the folder is
  * not used, and is a problem if there are configurations behind it.
  *
  * @throws BackupError `fileAccess` if the top-level folder cannot be listed.
@@ -74,7 +79,7 @@ export async function readFolderConfigurations(
   hooks: SearchHooks = {},
 ): Promise<CollectedConfigurations> {
   const search: FolderSearch = { ...hooks, root: listing.path, links: [] };
-  const collected = await readFolder(listing, 0, search);
+  const collected = await readRoot(listing, search);
   const searched = [await realPathOf(listing.path)];
   // The search behind a link can append more links. No folder is searched twice, so the loop ends.
   for (const { path, target } of search.links) {
@@ -89,6 +94,19 @@ export async function readFolderConfigurations(
     collected.problems.push({ file: path, error: new ConfigurationError('notABackup', path, text) });
   }
   return collected;
+}
+
+/** Reads the root, and the sets of its backup locations only if it has no files of its own. */
+async function readRoot(listing: FolderListing, search: FolderSearch): Promise<CollectedConfigurations> {
+  const storedSets: FolderListing[] = [];
+  const collected = await readFolder(listing, 0, { ...search, storedSets });
+  if (storedSets.length === 0) return collected;
+  const paths = storedSets.map(({ path }) => path);
+  const readSet = (set: FolderListing) => readSubfolder(set, maxConcurrentDepth, search);
+  return (
+    selectOwnFiles(listing.path, collected, paths) ??
+    mergeCollectedConfigurations([collected, ...(await inParallel(storedSets, maxConcurrentFolders, readSet))])
+  );
 }
 
 async function readFolder(
@@ -124,6 +142,13 @@ async function readSubfolder(
       : { problems: [{ file: listing.path, error: listing.problem }] };
   }
   if (locationOf(listing.path).mayBeUnfinishedSet(listing) && !listing.hasManifest) return {};
+  const isNamedLikeSet = isSetFolderName(basename(listing.path));
+  if (isNamedLikeSet && basename(parentOf(listing.path)) === overwrittenFolderName) return {};
+  // A location has a folder for each context, and that folder has the sets.
+  if (search.storedSets && depth >= 2 && listing.hasManifest && isNamedLikeSet) {
+    search.storedSets.push(listing);
+    return {};
+  }
   const set = listing.hasManifest ? await readSetConfigurations(listing.path) : undefined;
   return set === undefined ? await readFolder(listing, depth, search) : { ...set, sets: [listing.path] };
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdirSync, rmSync } from 'node:fs';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import type { CompareWithLiveResult } from '../../../../src/engine';
 import { findPrintedCommand, useToolWithServer } from '../../../support/cli/useConfigurationTool';
 import { intermediateServerVersions, natsServerVersions } from '../../../support/servers/tools';
@@ -22,6 +22,23 @@ describe('the plan, drift and export of a folder', () => {
     const output = await plan(0);
     assert.match(output, /max_age: 60[45][^]*ms\n[^]*pause_until: "2099/);
     assert.doesNotMatch(output, /storage|max_msgs|ack_wait|duplicate_window/);
+  });
+
+  it('ignores the safety backups and exports below the files, so that a pipeline can run again @quick', async () => {
+    const applyAll = async (config: object) => {
+      writeFileSync(folder('orders.json'), JSON.stringify(config));
+      const flags = ['--update-streams', '--yes', '--confirm', 'ORDERS', '--directory', 'jetstream-backups'];
+      return (await run(0, 'apply', '.', ...flags)).out;
+    };
+    await applyAll(orders);
+    await withClient(url(), async (nc) => {
+      for (const text of ['one', 'two', 'three']) await nc.jetstream().publish('orders.new', text);
+    });
+    assert.match(await applyAll({ ...orders, max_msgs: 2 }), /jetstream-backups/);
+    await run(0, 'export');
+    await applyAll({ ...orders, max_msgs: 1 });
+    await run(0, 'drift', '.');
+    assert.match(await applyAll({ ...orders, max_msgs: 1 }), /1 unchanged/);
   });
 
   it('names a value that the server overrides, without reporting drift', async () => {

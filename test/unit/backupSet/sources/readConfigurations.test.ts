@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import type { ConfigurationSource } from '../../../../src/engine/backupSet/configuration/configurationSource';
 import { readConfigurations } from '../../../../src/engine/backupSet/sources/readConfigurations';
@@ -330,6 +330,40 @@ describe('readConfigurations', () => {
     renameSync(first, join(context, '2026-11-22T12-00-00Z'));
     await createTestSet('A', 'B');
     await assertRejected(/contains 2 backup sets \(2026-11-23T12-00-00Z, 2026-11-22T12-00-00Z\)\. Choose/);
+  });
+
+  describe('with a backup location below the folder', () => {
+    const readRepository = () => readConfigurations(temp('repo'));
+    async function addLocation(location: string) {
+      const context = temp('repo', location, 'prod');
+      cpSync(await createTestSet('A'), join(context, '2026-11-23T12-00-00Z'), { recursive: true });
+      cpSync(join(context, '2026-11-23T12-00-00Z'), join(context, 'renamed'), { recursive: true });
+      write(relativePathOf(join(context, 'config', 'stream_EXPORTED.json')), streamConfig('EXPORTED'));
+      const overwritten = join(context, 'overwritten', '2026-11-24T12-00-00Z', 'backup.json');
+      write(relativePathOf(overwritten), { config: streamConfig('KV_B'), state: {} });
+    }
+
+    it('ignores its sets, exports and overwritten values, but no other file in it', async () => {
+      await addLocation('backups');
+      write('repo/own.json', streamConfig('OWN'));
+      write('repo/backups/prod/stray.json', streamConfig('STRAY'));
+      write('repo/team/prod/config/stream_TEAM.json', streamConfig('TEAM'));
+      assert.deepEqual(listConfigurations(await readRepository()), ['plain OWN', 'plain STRAY', 'plain TEAM']);
+    });
+
+    it('does not use a set instead of an invalid file', async () => {
+      await addLocation('backups');
+      write('repo/stream_OWN.json', '{');
+      const source = await readRepository();
+      assert.deepEqual([listConfigurations(source), source.problems.length], [[], 1]);
+    });
+
+    it('keeps the config folders if the folder itself is the location', async () => {
+      await addLocation('.');
+      await assert.rejects(readRepository(), /contains 2 backup sets .* and other configuration files/);
+      write('repo/own.json', streamConfig('OWN'));
+      assert.deepEqual(listConfigurations(await readRepository()), ['plain EXPORTED', 'plain OWN']);
+    });
   });
 
   it('warns if a file name does not match the stream or consumer in the file', async () => {
