@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { root } from '../launch.mjs';
 import { logStatus } from '../tools/say.mjs';
 import { listTests } from './listTests.mjs';
+import { watchLoad } from './watchLoad.mjs';
 import { Scheduler, splitIntoPhases } from './scheduler.mjs';
 import { compiledPathOf, testFileNameOf } from './testFiles.mjs';
 import { runTestProcess } from './testProcess.mjs';
@@ -20,6 +21,7 @@ import { runTestProcess } from './testProcess.mjs';
  */
 export async function runJobs(jobs, { prepare, onResult }) {
   const scheduler = new Scheduler();
+  watchLoad((isOverloaded) => scheduler.reportLoad(isOverloaded));
   const runJob = async (/** @type {Job} */ job) => {
     const env = await prepare(job);
     if (env === undefined) return;

@@ -7,12 +7,17 @@ import { setImmediate } from 'node:timers';
  * Runs jobs concurrently while their recorded shares of CPU time fit into the machine. Many tests mostly wait for a
  * server's timers, so that can be more jobs than there are cores. The longest jobs start first, so that they do not delay
  * the end of the run.
+ *
+ * A share that was recorded on an overloaded machine is too low, and would overload it again. So while the load is reported, only
+ * one job for each core starts immediately, and each further one needs a report without overload.
  */
 export class Scheduler {
   /** @type {ScheduledJob[]} */
   running = [];
   /** @type {{ job: ScheduledJob, begin: () => void }[]} */
   waiting = [];
+  /** Number of jobs that may start although every core has one. */
+  spareStarts = Infinity;
 
   /** @param {number} [cores] */
   constructor(cores = availableParallelism()) {
@@ -39,9 +44,16 @@ export class Scheduler {
     }
   }
 
+  /** @param {boolean} isOverloaded */
+  reportLoad(isOverloaded) {
+    this.spareStarts = isOverloaded ? 0 : 1;
+    this.startJobs();
+  }
+
   startJobs() {
     for (const next of this.waiting.toSorted((a, b) => b.job.seconds - a.job.seconds)) {
       if (!canStart(next.job, this.running, this.cores)) continue;
+      if (this.running.length >= this.cores && this.spareStarts-- <= 0) return;
       this.waiting.splice(this.waiting.indexOf(next), 1);
       this.running.push(next.job);
       next.begin();

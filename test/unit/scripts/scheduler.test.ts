@@ -23,7 +23,7 @@ describe('the test scheduler on two cores', () => {
     }
     await nextTurn();
     const end = (seconds: number) => nextTurn(finishers.get(seconds)?.());
-    return { started, end };
+    return { scheduler, started, end };
   }
 
   it('runs two busy jobs at a time, longest first', async () => {
@@ -39,6 +39,15 @@ describe('the test scheduler on two cores', () => {
     await end(100);
     await end(90);
     assert.deepEqual(started, [100, 90, 5, 4]);
+  });
+
+  it('falls back to one job for each core while the machine is overloaded, and then adds one for each report', async () => {
+    const { scheduler, started, end } = await queue(...[8, 7, 6, 5, 4, 3, 2, 1].map(waiting));
+    scheduler.reportLoad(true);
+    for (const seconds of [8, 7, 6]) await end(seconds);
+    assert.deepEqual(started, [8, 7, 6, 5, 4]);
+    await nextTurn(scheduler.reportLoad(false));
+    assert.deepEqual(started, [8, 7, 6, 5, 4, 3]);
   });
 
   it('limits the processes of a level even if they mostly wait', async () => {
