@@ -100,8 +100,9 @@ for (const version of natsServerVersions.slice(-2)) {
     });
 
     it('are reported under publishers if their replicas are short, and keep every message after the healing', async () => {
-      const short = await startWithShortReplicas();
+      await startWithShortReplicas();
       const { report } = await assess(8);
+      const short = await cluster.listShortStreams('n3');
       assert.deepEqual(listShort(report), short);
 
       const led = short.slice(0, 4);
@@ -121,7 +122,7 @@ for (const version of natsServerVersions.slice(-2)) {
     });
 
     it('keep every message if their short replicas are moved to a spare server', async () => {
-      const short = await startWithShortReplicas();
+      await startWithShortReplicas();
       await cluster.moveLeadersTo('n1');
       await cluster.accounts.cluster.addServer('n4');
       const { commands } = await eventually(async () => {
@@ -129,6 +130,8 @@ for (const version of natsServerVersions.slice(-2)) {
         assert.deepEqual(listOpenSteps(assessed.report), ['removeShortPeer']);
         return assessed;
       });
+      // A replica can still drop a message after it has caught up, so an earlier list can be incomplete.
+      const short = await cluster.listShortStreams('n3');
       assert.deepEqual(
         commands,
         [...cluster.streams.filter((name) => !short.includes(name)), ...short].map(
