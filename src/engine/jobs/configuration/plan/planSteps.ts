@@ -36,6 +36,8 @@ export async function planSteps(
   if (!planned.some(isSent)) return { items: [...planned], refused: [] };
   const server = await createServer();
   const servers = surveyServers(account.streams.values(), isKnownToBeDown);
+  const byCluster = Map.groupBy(account.streams.values(), ({ cluster }) => cluster?.name);
+  const clusters = new Map([...byCluster].map(([name, streams]) => [name, surveyServers(streams, isKnownToBeDown)]));
   const revised = new Map<PlannedConfiguration, PlannedConfiguration>();
   const refused: PlannedConfiguration[] = [];
   await mapYielding(await groupYielding(planned, ({ change }) => change.stream), ([stream, items]) => {
@@ -50,7 +52,7 @@ export async function planSteps(
       findMissingInterest(change, items.filter(isRefusedConsumer)) ??
       findUnreplicatedConsumers(change, account) ??
       findPauseObstacle(change, steps) ??
-      findWaitObstacle(stream, steps, account, servers) ??
+      findWaitObstacle(stream, steps, account, servers, clusters) ??
       findLimitObstacle(change, steps, server);
     if (obstacle !== undefined) {
       const error = new BackupError('notSupported', `Stream ${stream} cannot be changed safely. ${obstacle}`);
@@ -127,12 +129,17 @@ function findPauseObstacle({ live, canClose }: StreamChange, steps: readonly Ste
   );
 }
 
-/** Returns why a wait of the steps could not end. */
+/**
+ * Returns why a wait of the steps could not end.
+ *
+ * @param clusters The servers of each cluster of a supercluster, by its name.
+ */
 function findWaitObstacle(
   stream: string,
   steps: readonly Step[],
   { streams, readErrors }: PlanAccount,
-  { down, running }: ServerSurvey,
+  servers: ServerSurvey,
+  clusters: ReadonlyMap<string | undefined, ServerSurvey>,
 ): string | undefined {
   const info = streams.get(stream);
   if (info?.cluster === undefined || !steps.some(isRequiredWait)) return undefined;
@@ -140,12 +147,17 @@ function findWaitObstacle(
   if (unreadable !== undefined) return `Its steps must wait for the replicas of its consumers. ${unreadable.message}`;
   const awaited = steps.slice(0, steps.findLastIndex(isRequiredWait)).filter((step) => step.kind === 'stream');
   const replicas = Math.max(...awaited.map(({ config }) => replicasOf(config)));
-  const selectsServers = replicas > replicasOf(info.config) || awaited.some(({ purpose }) => purpose === 'move');
+  const move = awaited.find(({ purpose }) => purpose === 'move');
+  const selectsServers = replicas > replicasOf(info.config) || move !== undefined;
+  // A stream gains replicas in its own cluster. A move can select any cluster, unless its placement names one.
+  const target = move === undefined ? info.cluster.name : move.config.placement?.cluster;
+  const candidates = target ? clusters.get(target) : servers;
   // Without a first wait, the first request removes replicas, and the server prefers those that are offline.
   const own = steps[0]?.kind === 'wait' ? info.cluster.replicas : undefined;
-  const needed = [...down.values()].filter(
+  const needed = [...servers.down.values()].filter(
     ({ name, offline }) =>
-      own?.some((each) => each.name === name) || (selectsServers && (!offline || running.size < replicas)),
+      own?.some((each) => each.name === name) ||
+      (selectsServers && candidates?.down.has(name) && (!offline || candidates.running.size < replicas)),
   );
   if (needed.length > 0)
     return `Its steps must wait for all replicas, and these servers are down: ${joinNames(needed.map(({ name }) => name))}. Start them, or remove them from the cluster.`;
