@@ -8,10 +8,12 @@ import { readSourceStatus } from '../../nats/api/sourcePosition';
 import { assertWritable } from '../../nats/connection/readOnly';
 import { inParallel } from '../../util/async/inParallel';
 import { createLoadingSubject, hasLoadingSubject, isEmptyLoad } from '../../util/loadingSubject';
+import { joinFirstNames } from '../../util/text/format';
 import type { OperationContext } from '../run/operationContext';
 import { textOfWarning } from '../run/planNotes';
 import { recordStreamChanges } from '../safety/createSafetyBackup';
 import { createLoadedStreamError } from '../server/loadedStreams';
+import { isOutage } from '../server/outages';
 import { ServerLock } from '../server/serverLock';
 import { continueAfterOutage, withApi } from '../server/withApi';
 import { findSourcesReadingOrigin } from './plan/effects/restoredReaders';
@@ -41,11 +43,12 @@ export async function loadStoredFiles(
   assertWritable(request.settings);
   const target = { ...request, server: plan.server };
   const checked = new Map<PlannedStream, PlannedStream>();
+  const unanswered = new Set<string>();
   const loadPending = (api: JetStreamApi) =>
     inParallel([...pending], maxConcurrentLoads, async (planned) => {
       // The upload reports the cancellation.
       if (ctx.signal.aborted) return;
-      checked.set(planned, await loadStream(api, request, plan, planned, ctx));
+      checked.set(planned, await loadStream(api, request, plan, planned, { ...ctx, unanswered }));
       pending.delete(planned);
     });
   await continueAfterOutage(target, ctx.emit, () =>
@@ -56,7 +59,10 @@ export async function loadStoredFiles(
         () => loadPending(api),
       ),
     ),
-  );
+  ).catch((thrown: unknown) => {
+    const error = toBackupError(thrown);
+    throw unanswered.size > 0 && isOutage(error) ? crashError([...unanswered], error) : error;
+  });
   return { ...plan, streams: plan.streams.map((planned) => checked.get(planned) ?? planned) };
 }
 
@@ -65,7 +71,7 @@ async function loadStream(
   request: ReplaceRequest,
   plan: RestorePlan,
   planned: PlannedStream,
-  { emit }: OperationContext,
+  { emit, unanswered }: OperationContext & { unanswered: Set<string> },
 ): Promise<PlannedStream> {
   const { name, upload, loadFollowers = [] } = planned;
   if (upload === undefined) return planned;
@@ -85,8 +91,10 @@ async function loadStream(
   let loaded: StreamInfo | undefined;
   try {
     loaded = await createLoadingStream(api, upload.config);
+    unanswered.delete(name);
   } catch (thrown) {
     const error = toBackupError(thrown);
+    if (error.code === 'connectionLost') unanswered.add(name);
     if (error.serverCode === undefined && error.code !== 'permissionDenied') throw error;
     await withdrawStarts();
     if (isStoreFailure(error)) return { ...rejectPlannedStream(planned, unreadableFilesError(name)), exists: false };
@@ -169,4 +177,17 @@ function unreadableFilesError(stream: string): BackupError {
     `Stream ${stream} was not restored, because the server cannot open its folder, whose files may have newer messages than the backup. ` +
     "The server's log has the cause. Correct it, or move that folder out of the data directory, and restore the stream again.";
   return new BackupError('serverError', text);
+}
+
+/** An encrypted server panics if it loads a stream whose key file is too short (`recoverAEK`). */
+function crashError(streams: readonly string[], cause: BackupError): BackupError {
+  const folder =
+    streams.length === 1
+      ? `the folder jetstream/<account>/streams/${streams.join()}`
+      : 'the folder of one of them, below jetstream/<account>/streams';
+  const text =
+    `Nothing was restored, because the connection was lost while the server loaded any files of ${joinFirstNames(streams, 5)}. ` +
+    `If an encrypted server has crashed, the likely cause is an empty meta.key in ${folder}. ` +
+    'Move that folder out of the data directory, and start the server. In any case, run the restore again.';
+  return new BackupError(cause.code, text, { cause });
 }

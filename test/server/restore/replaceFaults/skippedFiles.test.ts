@@ -283,6 +283,20 @@ describe('restoring a stream whose files the server may have skipped at startup'
     assert.equal((await readInfo()).state.messages, 50);
   });
 
+  it('names the folder to move if its empty key file crashes an encrypted server @quick', async () => {
+    await start({ version: newestVersion, encryption: { key: 'the key of the store', cipher: 'aes' } });
+    await backUpAndContinue();
+    const folder = streamFolderOf(server.storeDirectory, 'ORDERS');
+    await restart(() => writeFileSync(join(folder, 'meta.key'), ''));
+
+    const output = await run(1, 'restore', '--yes');
+
+    assert.match(output, /empty meta\.key in the folder jetstream\/<account>\/streams\/ORDERS\. Move that folder/);
+    assert.doesNotMatch(output, /onnect again/);
+    await restart(() => rmSync(folder, { recursive: true }));
+    await run(0, 'restore', '--yes');
+  });
+
   describe('on a rebuilt server at the same address', () => {
     async function rebuild(options: Partial<NatsServerOptions> = {}): Promise<ActBefore> {
       const { version = newestV1Version } = options;
