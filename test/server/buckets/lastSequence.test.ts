@@ -191,6 +191,33 @@ eachServer('the last sequence of a KV bucket', (server) => {
     });
   }
 
+  it('stays without a message if the bucket republishes its entries', async () => {
+    await withClient(url(), (nc) => nc.jetstream().views.kv('STATE', { republish: { src: '>', dest: 'changes.>' } }));
+    await put('a=1');
+    await tool.backUp(url());
+    await put('a=2');
+    await withClient(url(), async (nc) => {
+      const changes = nc.subscribe('changes.>');
+      await nc.flush();
+      const { out } = await tool.run(0, ...tool.restoreArguments(url()), ...replace, '--confirm', stream);
+      assert.match(out, /Write any key.*republish it as a change/);
+      await nc.flush();
+      assert.equal(changes.getReceived(), 0);
+    });
+  });
+
+  for (const history of [2, 3])
+    it(`is ${history === 2 ? 'not ' : ''}said to match the backup if two revisions are in a history of ${history}`, async () => {
+      await withClient(url(), (nc) => nc.jetstream().views.kv('STATE', { history }));
+      await put('a=1', 'a=2');
+      await tool.backUp(url());
+      await put('b=1');
+      const { out } = await tool.run(0, ...tool.restoreArguments(url()), ...replace, '--confirm', stream);
+      assert.deepEqual(await readToEnd(), ['1 a=1', '2 a=2', '4 a=2'].slice(-history));
+      assert.equal(out.includes('matches the backup'), history === 3, out);
+      assert.equal(/KV_STATE has 1 of the 2 messages in the backup: .*full history/.test(out), history === 2, out);
+    });
+
   it('does not change if a copy of the bucket skips sequences', async () => {
     await put('a=1');
     await tool.backUp(url());

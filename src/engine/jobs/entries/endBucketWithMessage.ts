@@ -1,7 +1,8 @@
 import { lifetimeOf } from '../../archive/bytes/messageTtl';
 import { BackupError, toBackupError } from '../../errors';
-import type { Bucket, StreamConfig } from '../../model';
+import type { Bucket, StreamConfig, StreamInfo } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { countMessagesBySubject } from '../../nats/api/streamDetails';
 import { hasNoResponders } from '../../nats/messages/publishToStream';
 import type { RawMessage } from '../../nats/messages/storedMessages';
 import type { Advice } from '../../nextStep';
@@ -19,29 +20,35 @@ import { withApi, type ServerTarget } from '../server/withApi';
 /** Time in milliseconds that the other servers of a cluster get to learn the subjects of a stream that was just opened. */
 const routingTimeoutMs = 5000;
 
+interface BucketEnd {
+  /** A warning if a client would still wait for the last sequence. */
+  advice?: Advice;
+  /** Whether the repeated entry has removed an older revision from a full history. */
+  hasEvictedRevision?: boolean;
+}
+
 /**
  * Writes the newest entry of a KV bucket once more if its last sequence has no message. Some clients, such as kine, read
  * up to that sequence before they start. Call this once the restored bucket has been compared and accepts writes.
+ * Never throws, because the bucket has been restored.
  *
  * @param followerAhead A follower with newer entries that is restored later.
- * @returns A warning if such a client would still wait. Never throws, because the bucket has been restored.
  */
 export async function endBucketWithMessage(
   server: JetStreamApi | ServerTarget,
   stream: string,
   emit: Emit,
   followerAhead?: StreamConfig,
-): Promise<Advice[]> {
+): Promise<BucketEnd> {
   const bucket = bucketOf(stream);
-  if (bucket?.kind !== 'kv') return [];
+  if (bucket?.kind !== 'kv') return {};
   const write = (api: JetStreamApi) => repeatNewestEntry(api, bucket, emit, followerAhead);
   const written = server instanceof JetStreamApi ? write(server) : withApi(server, neverAborted, write);
-  const advice = await written.catch((error: unknown) => ({
-    text: `${describeWaitingClient(bucket)} ${toBackupError(error).message}`,
+  const end = await written.catch((error: unknown): BucketEnd => ({
+    advice: { text: `${describeWaitingClient(bucket)} ${toBackupError(error).message}` },
   }));
-  if (advice === undefined) return [];
-  emit({ kind: 'message', level: 'warning', text: advice.text, affectsResult: true });
-  return [advice];
+  if (end.advice) emit({ kind: 'message', level: 'warning', text: end.advice.text, affectsResult: true });
+  return end;
 }
 
 function describeWaitingClient({ name }: Bucket): string {
@@ -54,20 +61,29 @@ async function repeatNewestEntry(
   bucket: Bucket,
   emit: Emit,
   followerAhead: StreamConfig | undefined,
-): Promise<Advice | undefined> {
+): Promise<BucketEnd> {
   const server = await ServerBucket.open(api, bucket, false);
   const { config, state } = server.info;
-  if (state.numDeleted === 0 || config.mirror !== undefined || config.sealed === true) return undefined;
+  if (state.numDeleted === 0 || config.mirror !== undefined || config.sealed === true) return {};
   // A copy under another name can have the subjects of its original, and then has no entry of its own.
   const newest = await server.readNewest();
-  if (newest === undefined || newest.seq >= state.lastSeq) return undefined;
+  if (newest === undefined || newest.seq >= state.lastSeq) return {};
   const follower = followerAhead ?? (await findFollowerAhead(api, config, newest.seq));
-  if (follower !== undefined) return adviseOnFollower(bucket, config.name, follower);
+  if (follower !== undefined) return { advice: adviseOnFollower(bucket, config.name, follower) };
+  const hasEvictedRevision = await hasFullHistory(api, server.info, newest.subject);
   const revision = await publishAgain(await WritableBucket.open(server, false), newest);
-  if (revision === undefined) return undefined;
-  const text = `Wrote revision ${newest.seq} of bucket ${bucket.name} again as ${revision}, so that its last sequence has a message.`;
+  if (revision === undefined) return {};
+  const eviction = hasEvictedRevision ? ' That removed the oldest revision of its key.' : '';
+  const text = `Wrote revision ${newest.seq} of bucket ${bucket.name} again as ${revision}, so that its last sequence has a message.${eviction}`;
   emit({ kind: 'message', level: 'info', text });
-  return undefined;
+  return { hasEvictedRevision };
+}
+
+/** Returns false for a history of one revision, in which the repeated entry only takes the place of its original. */
+async function hasFullHistory(api: JetStreamApi, info: StreamInfo, subject: string): Promise<boolean> {
+  const history = Number(info.config['max_msgs_per_subject']);
+  if (!(history > 1)) return false;
+  return ((await countMessagesBySubject(api, info, () => undefined, subject)).get(subject) ?? 0) >= history;
 }
 
 /** Returns a follower that may have read past a sequence of its origin, preferably a mirror. */
@@ -109,6 +125,7 @@ async function publishAgain(target: WritableBucket, message: RawMessage): Promis
   if (isServerMarker || lifetimeOf(config, headerOf(newest, ttlHeader)) !== Infinity)
     throw skippedError('extend its TTL');
   if (canEvict(config) && findExceededLimit(config, peak)) throw skippedError('evict another key');
+  if (config['republish']) throw skippedError('republish it as a change');
   // After a restart, a server resumes each source from the header of its last message.
   if (config.sources?.length && headerOf(newest, 'Nats-Stream-Source'))
     throw skippedError('lose the position of its source');

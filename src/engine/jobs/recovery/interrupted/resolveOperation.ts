@@ -80,7 +80,8 @@ export async function resolveOperation(
   let result: ResolutionResult = { isResolved: true, ...(shortfalls.length > 0 && { isIncomplete: true }) };
   if (plan.verified !== undefined) {
     await recordStreamChanges(request, { server, ...operation.replacement }, plan.verified.observations);
-    warnings.push(...(await endBucketWithMessage(request, stream, ctx.emit)).map(({ text }) => text));
+    const { advice } = await endBucketWithMessage(request, stream, ctx.emit);
+    if (advice !== undefined) warnings.push(advice.text);
   } else if (plan.limitReset !== undefined) {
     await withApi(request, ctx.signal, (api) =>
       applyLimitReset(api, plan.operation, request.confirmed.includes(stream), ctx),

@@ -115,9 +115,10 @@ function describeNextSequence(
   // The warnings about a filter that drops messages state the next sequence.
   if (rewritten?.changes.lastSeq === undefined || rewritten.dropped > 0) return [];
   const caveat = isExact ? '' : ', or later if more messages arrive first';
+  const eviction = Number(config['max_msgs_per_subject']) > 1 ? ' A full history then loses its oldest revision.' : '';
   const repetition =
-    bucketOf(config.name)?.kind === 'kv'
-      ? ' The first may repeat the newest entry, so that the bucket ends with a message.'
+    bucketOf(config.name)?.kind === 'kv' && !config['republish']
+      ? ` The first may repeat the newest entry, so that the bucket ends with a message.${eviction}`
       : '';
   return [toDetail(`New messages continue at sequence ${summary.lastSeq + 1n}${caveat}.${repetition}`)];
 }

@@ -2,7 +2,7 @@ import { originStreamNamesOf } from '../../../config/names/origins';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { stepsFieldOf } from '../../../nextStep';
 import type { Emit } from '../../../progress';
-import type { StreamRestoreResult } from '../../../results/runResults';
+import type { Explained, StreamRestoreResult } from '../../../results/runResults';
 import { inParallel } from '../../../util/async/inParallel';
 import { endBucketWithMessage } from '../../entries/endBucketWithMessage';
 import type { ServerTarget } from '../../server/withApi';
@@ -21,11 +21,17 @@ export async function fillLastSequence(
   if (isFilledLast || result.outcome !== 'restored' || upload?.rewritten === undefined) return result;
   const { original, dropped } = upload.rewritten;
   if (merge === undefined && dropped === 0 && upload.summary.lastSeq <= original.lastSeq) return result;
-  const [advice] = await endBucketWithMessage(server, name, emit, followerAhead);
+  const { advice, hasEvictedRevision } = await endBucketWithMessage(server, name, emit, followerAhead);
+  if (hasEvictedRevision) return { ...result, explained: [...result.explained, explainEviction(result)] };
   if (advice === undefined) return result;
   return advice.steps === undefined
     ? { ...result, warnings: [...(result.warnings ?? []), advice.text] }
     : { ...result, advice: [...(result.advice ?? []), advice], ...stepsFieldOf([result, advice]) };
+}
+
+function explainEviction({ expected: { messages } }: StreamRestoreResult): Explained {
+  const because = 'repeating the newest entry removed the oldest revision from the full history of its key';
+  return { kind: 'messages', what: 'messages', expected: String(messages), actual: String(messages - 1), because };
 }
 
 /** Marks the streams that have a follower which the run replaces. Until then, that follower has newer entries. */
