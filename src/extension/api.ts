@@ -589,6 +589,8 @@ export interface RollBackStreamOptions extends Cancellable, SavingMessages, Writ
   until: string;
   /** Maximum number of messages to drop. If there are more, the stream is left unchanged. Default: no limit. */
   maxDropped?: number;
+  /** The sequence of the first new message. See {@link RestoreStreamOptions.nextSequence}. */
+  nextSequence?: string;
   /** The name of the stream, repeated as confirmation. */
   confirm: string | string[];
 }

@@ -61,6 +61,17 @@ describe('Roll Back Stream', () => {
     assert.equal((await readSequences()).length, 14);
   });
 
+  it('offers to end the stream with its last message, so that an event store can append', async () => {
+    await run('showMessages', { context, stream });
+    await pressPageButton('Roll Back…');
+    await prompts.pick('11');
+    await prompts.answerDialog(/has no message.*error 10071/, 'Use Next Sequence "backup"…');
+    await prompts.answerDialog(/uses sequences 11 to \d+ again/, 'Roll Back');
+    await prompts.type(/will lose 5 messages/, stream);
+    await prompts.notification(/Rolled back ORDERS/);
+    await withClient(server.url, (nc) => nc.jetstream().publish('orders.eu', '', { expect: { lastSequence: 10 } }));
+  });
+
   it('starts from a message, and prompts again if another message arrives after the plan', async () => {
     await run('showMessages', { context, stream });
     await pressPageButton('Roll Back…');

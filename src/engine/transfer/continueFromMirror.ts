@@ -32,7 +32,9 @@ export async function continueFromMirror(
 ): Promise<Continuation> {
   const archive = await openOriginal(described, () => undefined, signal, workerFile);
   const mirror = await prepareInput(described, archive, backup.config);
-  const { messages, endTime, isSameStream } = await selectMirrorTail(backup, live, mirror);
+  // A mirror copies every later sequence of its origin, whatever its time.
+  const continued = described.isOrigin ? { ...backup, endTime: 0 } : backup;
+  const { messages, endTime, isSameStream } = await selectMirrorTail(continued, live, mirror);
   if (messages.count === 0) return { backup, mirror };
   if (isSameStream === false) return { backup, mirror, doubt: 'otherStream' };
   if (isSameStream === undefined && described.needsProof) return { backup, mirror, doubt: 'noSharedMessage' };

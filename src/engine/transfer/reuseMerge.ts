@@ -46,7 +46,7 @@ export async function reuseMerge(task: MergeTask, backup: IndexedArchive, live: 
 }
 
 /** Hashes everything about the live stream that a merge uses, except for its messages. */
-function hashState({ created, sent, mirror, live: { state } }: MergeTask, live: LiveInput): string {
+function hashState({ created, sent, mirror, endsAtLastMessage, live: { state } }: MergeTask, live: LiveInput): string {
   const { config, lastSeq, endTime, archive } = live;
   const { format, messages, uncounted, exact } = archive.summary;
   // A snapshot has its consumers and their entries in no fixed order.
@@ -58,6 +58,7 @@ function hashState({ created, sent, mirror, live: { state } }: MergeTask, live: 
     created,
     sent,
     mirror: mirror?.archivePath,
+    endsAtLastMessage,
     config,
     state,
     lastSeq,

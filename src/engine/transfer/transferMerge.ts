@@ -22,6 +22,7 @@ import { buildMirrorReport, continueFromMirror } from './continueFromMirror';
 import { findOpenBatch, listReturningBlocks, passCount, prepareInput, type OpenInput } from './mergeInputs';
 import { openOriginal, type OriginalArchive } from './openOriginal';
 import { hashLiveStream, reuseMerge } from './reuseMerge';
+import { endAtLastMessage, findLastKeptMessage } from './endAtLastMessage';
 import type { IndexedArchive, MergedArchive } from './threads/mergedArchive';
 import type { MergeTask, MergeTaskResult } from './threads/mergeTask';
 import { shouldEncryptCopy } from './transferRewrite';
@@ -229,7 +230,14 @@ async function writeMerged(
   };
   const encryption = temporaryEncryption(await shouldEncryptCopy(task.backup));
   const inputBytes = backup.archive.summary.uncompressedBytes + summary.uncompressedBytes;
-  const written = await writeStreamContent({ ...task, format, encryption, inputBytes }, content, workerFile);
+  const isEmptied = summary.messages === 0 && layout.returning.count > 0;
+  const lastSeq = BigInt(isEmptied ? layout.returning.last + layout.shifts.returning : layout.lastSeq);
+  const lastKept =
+    isEmptied && task.endsAtLastMessage
+      ? await findLastKeptMessage([{ firstSeq: lastSeq, lastSeq }], content.messages)
+      : undefined;
+  const ended = endAtLastMessage(content, lastKept);
+  const written = await writeStreamContent({ ...task, format, encryption, inputBytes }, ended, workerFile);
   const merged = written.copy.summary;
   const expected = layout.returning.count + summary.messages + (summary.uncounted ?? 0);
   if (merged.messages !== expected) {
@@ -238,7 +246,7 @@ async function writeMerged(
   }
   // A verifier cannot rule out removed messages in a V1 archive without an index, but only live ones were written.
   merged.exact ||= summary.exact;
-  return written;
+  return { ...written, endsInGap: ended.last.seq > lastSeq };
 }
 
 /** Returns the blocks whose messages are all in the result, with the same sequences. */

@@ -14,6 +14,7 @@ import type { ArchiveSummary, StreamConfig } from '../model';
 import type { TransferProgress } from '../progress';
 import { maxBigint } from '../util/bigintBounds';
 import { appendMirrorTail } from './continueFromMirror';
+import { endAtLastMessage, findLastKeptMessage } from './endAtLastMessage';
 import { findLastMessage, openOriginal } from './openOriginal';
 import type { RewriteTask, RewriteTaskResult } from './threads/rewriteTask';
 import { countPasses, temporaryEncryption, writeStreamContent } from './writeVerifiedArchive';
@@ -50,6 +51,7 @@ export async function transferRewrite(
   let dropped = 0;
   let countedSeq = 0n;
   let firstDroppedSeq: bigint | undefined;
+  let lastDroppedSeq = 0n;
   async function* readChangedMessages(range?: SequenceBounds): MessageBatches {
     for await (const batch of original.readMessages(countPasses(format), range)) {
       const kept = batch.filter(isKept);
@@ -61,6 +63,7 @@ export async function transferRewrite(
         countedSeq = lastSeq;
       }
       if (kept.length < batch.length) firstDroppedSeq ??= batch.find((message, index) => message !== kept[index])?.seq;
+      if (kept.at(-1) !== batch.at(-1)) lastDroppedSeq = maxBigint(lastDroppedSeq, lastSeq);
       yield renamer === undefined ? kept : kept.map((message) => renamer.renameMessage(message));
     }
   }
@@ -93,16 +96,25 @@ export async function transferRewrite(
       config: renamer?.renameConsumer(each.config) ?? each.config,
     })),
   };
+  const lastKept = task.changes.endsAtLastMessage
+    ? await findLastKeptMessage(
+        original.index.sections,
+        (range) => original.readMessages(countPasses(format), range),
+        isKept,
+      )
+    : undefined;
+  const ended = endAtLastMessage(content, lastKept);
   const encryption = temporaryEncryption(await shouldEncryptCopy(task));
   const target = { ...task, format, encryption, inputBytes: summary.uncompressedBytes };
-  const { copy, state } = await writeStreamContent(target, content, workerFile);
-  assertNothingLost(task, { ...summary, lastSeq: last.seq, consumers }, copy.summary, dropped);
+  const { copy, state } = await writeStreamContent(target, ended, workerFile);
+  assertNothingLost(task, { ...summary, lastSeq: ended.last.seq, consumers }, copy.summary, dropped);
   // A verifier cannot rule out removed messages in a V1 archive without an index, but only live ones were copied.
   copy.summary.exact ||= summary.exact;
   return {
     original: opened.summary,
     copy,
     state,
+    endsInGap: lastKept === undefined && (last.seq > end.seq || (dropped > 0 && lastDroppedSeq === end.seq)),
     dropped,
     ...(firstDroppedSeq !== undefined && { firstDroppedSeq }),
     ...(batchStart !== undefined && { batchStart }),

@@ -69,6 +69,8 @@ for (const version of [newestV1Version, newestVersion])
         const config = { name: 'ORDERS', placement: { tags: [tag] } as Placement };
         await site.withClient((_, jsm) => jsm.streams.add(config), site.connectedTo('n3', site.settings));
         await run('backup');
+        const plan = await run(...replaceCommand, '--dry-run');
+        assert.match(plan.out, /error 10058.* connect to a server of cluster west/);
         const { out } = await run(...replaceCommand);
         await assertPlaced('west', placement);
         assert.equal(out.includes('Its placement now names cluster west'), 'cluster' in placement, out);

@@ -1,4 +1,4 @@
-import { textOfWarning } from '../run/planNotes';
+import { hasNote, textOfWarning } from '../run/planNotes';
 import { createTemporaryFolder } from '../../disk/temporary/temporaryFolder';
 import { BackupError } from '../../errors';
 import type { MessageFilter, StreamConfig } from '../../model';
@@ -16,6 +16,7 @@ import { DeclinedReplacementError, type ReplaceRequest } from './replace/replace
 export interface PointInTimeRequest extends SafetyBackupRequest {
   stream: string;
   until: NonNullable<MessageFilter['until']>;
+  nextSequence?: ReplaceRequest['nextSequence'];
 }
 
 /** The effect of rolling a stream back, as of the moment when it was read. */
@@ -26,6 +27,8 @@ export interface PointInTimePlan {
   firstDroppedSeq: bigint;
   /** Whether the stream is still receiving messages, so that a rollback will drop more than `dropped`. */
   isGrowing: boolean;
+  /** Whether the stream would end without a message, which the next sequence `backup` avoids. */
+  canReuseSequences: boolean;
   warnings: string[];
 }
 
@@ -111,11 +114,12 @@ export async function planCut(
       ...(planned.expected.consumers > 0 ? [redeliveryWarning] : []),
       describeClientRestart([planned]) ?? [],
     ].flat();
-    const isGrowing = upload.rewritten?.changes.lastSeq !== undefined;
+    const isGrowing = replaces.state.lastSeq > (upload.rewritten?.original.lastSeq ?? 0n);
+    const canReuseSequences = hasNote(planned, 'emptyEnd');
     return {
       plan,
       planned,
-      summary: { server: plan.server, ...filtered, firstDroppedSeq, isGrowing, warnings },
+      summary: { server: plan.server, ...filtered, firstDroppedSeq, isGrowing, canReuseSequences, warnings },
     };
   } catch (error) {
     await discardRestorePlan(plan);

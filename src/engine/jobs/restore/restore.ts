@@ -19,11 +19,13 @@ import { loadStoredFiles } from './loadStoredFiles';
 import { mergeKeptBackups } from './mergeKeptBackups';
 import { omitDownReplicas } from './omitDownReplicas';
 import { closeRepeatedReplaces } from './plan/effects/earlierOperations';
+import { checkRaisedMirror } from './plan/mirrorGaps';
 import { listRepairStages } from './plan/repairOrder';
 import {
   createFailedResult,
   createNotRestoredResult,
   needsOwnOperation,
+  rejectPlannedStream,
   uploadsOf,
   type PlannedStream,
   type RestorePlan,
@@ -280,6 +282,12 @@ class PlanRun {
 
   private add(results: readonly StreamRestoreResult[]): void {
     this.results.push(...results);
+    const failed = new Set(results.flatMap(({ outcome, restoredAs }) => (outcome === 'failed' ? restoredAs : [])));
+    if (failed.size > 0)
+      this.pending = this.pending.map((planned) => {
+        const error = checkRaisedMirror(planned, (origin) => failed.has(origin));
+        return error ? rejectPlannedStream(planned, error) : planned;
+      });
     this.mayBeUnreachable ||= results.some(({ error }) => error !== undefined && isOutage(error));
     for (const { restoredAs, replaced } of results)
       if (replaced !== undefined && replaced.now !== 'asItWas')

@@ -1,4 +1,5 @@
 /** The routine warnings of a plan as data, so that a front end can state each once for all streams. */
+import { isCommandLine } from '../../util/userTerms';
 
 /**
  * The sentence that stands for all notes of a kind, in the order of display. Together with a plan's actions and figures, it
@@ -15,6 +16,9 @@ export const noteSummaries = {
   reused:
     'Sequences are used again, so connected clients can silently miss messages, and an outdated compare-and-set can succeed.',
   unknownEnd: 'Restart the clients that have stayed connected since before the loss, or they can miss new messages.',
+  get emptyEnd(): string {
+    return `The last sequence has no message, which blocks an event store. ${describeEmptyEndRemedies()}`;
+  },
   deletedReturn: 'Messages that were deleted or processed since the backup return too.',
   renumbered: 'Kept messages get new sequences, so consumers and mirrors can get them again.',
   newRevisions: 'Entries merged in place return without history, even those removed on purpose.',
@@ -27,6 +31,10 @@ export const noteSummaries = {
   pause: 'During the restore, publishers get errors, and plain NATS messages are dropped.',
   storedFiles: 'If the server skipped a stream at startup, the restore can delete its files.',
 } as const;
+
+export function describeEmptyEndRemedies(): string {
+  return `Publish one afterward, or ${isCommandLine() ? 'use --next-sequence backup' : 'choose the next sequence "backup"'}.`;
+}
 
 export type NoteKind = keyof typeof noteSummaries;
 
@@ -43,9 +51,8 @@ export function isShownInFull(kind: NoteKind): boolean {
 
 /** Returns whether the notes of a kind need an action, or concern messages that are removed, dropped or delivered again. */
 export function needsWarningSign(kind: NoteKind): boolean {
-  return (
-    noteSummaries[kind] !== undefined && kind !== 'superseded' && kind !== 'deletedReturn' && kind !== 'newRevisions'
-  );
+  const informing: NoteKind[] = ['superseded', 'deletedReturn', 'newRevisions', 'emptyEnd'];
+  return noteSummaries[kind] !== undefined && !informing.includes(kind);
 }
 
 export interface PlanNote {

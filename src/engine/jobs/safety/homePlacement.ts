@@ -5,6 +5,7 @@
 import { withoutServerMetadata } from '../../config/text/canonicalJson';
 import { messageOf } from '../../errors';
 import type { StreamConfig, StreamInfo } from '../../model';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { RestoreAdvice } from '../../results/runResults';
 import { neverAborted } from '../../util/async/abort';
 import { withFinalPeriod } from '../../util/text/format';
@@ -31,6 +32,22 @@ export function findHomePlacement(
     : undefined;
 }
 
+/** Warns that a stream with tags may keep its home placement. Only the run can test whether the tags alone keep it in its cluster. */
+export function warnOfHomePlacement(api: JetStreamApi, live: StreamInfo, successor: StreamConfig): string[] {
+  const connected = connectedClusterOf(api);
+  const home = findHomePlacement(live, successor, connected);
+  if (home === undefined || tagsOf(home) === '') return [];
+  return [
+    `If cluster ${connected} has its tags too, the stream gets placement.cluster ${home.cluster}, and an application that creates it ` +
+      `without that field then gets error 10058. To avoid that, connect to a server of cluster ${home.cluster}.`,
+  ];
+}
+
+/** Returns the cluster in which the servers prefer to create this client's streams, if that is known. */
+export function connectedClusterOf({ clustered, isHandledLocally, server }: JetStreamApi): string | undefined {
+  return clustered && isHandledLocally ? server.clusterName : undefined;
+}
+
 /** Returns `config` itself if `home` does not apply to it. */
 export function withHomePlacement(config: StreamConfig, home: Placement | undefined): StreamConfig {
   const applies = home !== undefined && !config.placement?.cluster && tagsOf(config.placement) === tagsOf(home);
@@ -45,7 +62,11 @@ export async function removeHomePlacement(
   const text = `Its placement now names cluster ${placement?.cluster}, so that it did not move.`;
   // A server moves a stream for every new placement that is not empty.
   if (tagsOf(placement) !== '')
-    return [{ text: `${text} Add that cluster to its configuration file, because removing it can move the stream.` }];
+    return [
+      {
+        text: `${text} Add that cluster to its configuration file and to its application's declaration, which otherwise gets error 10058. Removing it can move the stream.`,
+      },
+    ];
   try {
     await withApi(target, neverAborted, async (api) => {
       const config = withoutServerMetadata((await api.streamInfo(name)).config);

@@ -170,6 +170,8 @@ export interface ServerRules {
   sourcesSkipReadSequences: boolean;
   /** Whether a mirror whose origin was rolled back misses only the sequences that it already has (2.14+). */
   mirrorsKeepPositionAfterRollback: boolean;
+  /** Whether a replicated mirror passes skipped sequences in one step (2.15+). Older servers propose a Raft entry for each. */
+  mirrorsSkipInOneStep: boolean;
   /**
    * Whether a peer removal that is rejected for lack of a replacement leaves the stream unchanged (2.15+). Older
    * servers remove the peer anyway.
@@ -304,6 +306,7 @@ function buildRules(version: string): ServerRules {
     identifiesSourcesByFilter: isVersionAtLeast(10),
     sourcesSkipReadSequences: isVersionAtLeast(12, 8),
     mirrorsKeepPositionAfterRollback: isVersionAtLeast(14),
+    mirrorsSkipInOneStep: isVersionAtLeast(15),
     refusedRemovalKeepsPeer: isVersionAtLeast(15),
     removedServersRejoin: !isVersionAtLeast(15),
     removalReleasesUsage: isVersionAtLeast(14),

@@ -26,6 +26,8 @@ export interface MergeTask {
   filter: MessageFilter;
   /** The lowest sequence for the first renumbered message, or else for the next new one. */
   nextSeq: number;
+  /** Whether a stream without messages ends with the last one that returns, instead of its own last sequence. */
+  endsAtLastMessage: boolean;
   /** The user's name for the option that changes the configuration, for error messages. */
   configOption: string;
   /** Absolute path of the result, which must not exist yet. A partial file is not removed after a failure. */
@@ -65,5 +67,5 @@ export interface MergeTaskResult extends Pick<MergedConsumers, 'effects' | 'back
   /** The new positions of the consumers that the snapshots omitted, and that the result therefore lacks too. */
   omittedConsumers: ConsumerSnapshot[];
   /** Undefined if the merge would change nothing. */
-  written: Pick<RewriteTaskResult, 'copy' | 'state'> | undefined;
+  written: Pick<RewriteTaskResult, 'copy' | 'state' | 'endsInGap'> | undefined;
 }

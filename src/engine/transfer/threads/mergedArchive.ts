@@ -31,6 +31,8 @@ export interface MergedArchive {
 export interface MirrorArchive extends MergedArchive {
   /** Whether its messages are used only if a shared one shows that it has copied the same stream. */
   needsProof: boolean;
+  /** Set if the roles are reversed, and the archive is that of the origin whose mirror is continued. */
+  isOrigin?: true;
   /** The last sequence that a sourcing stream has copied through a consumer of the origin, by that consumer's name. */
   followerPositions?: ReadonlyMap<string, bigint>;
 }

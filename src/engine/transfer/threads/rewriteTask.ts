@@ -21,6 +21,8 @@ export interface ArchiveChanges {
   omitsOpenBatch?: boolean;
   /** A later last sequence for the stream. The time of the last message stays. Default: the original's. */
   lastSeq?: bigint;
+  /** Whether the copy ends with the last message that `filter` keeps, if there is one. Default: false. */
+  endsAtLastMessage?: boolean;
   /** A backup of the mirror whose later messages follow those of the original. */
   mirror?: MirrorArchive;
   /** Moves the messages of a bucket to the subjects of another. `filter` applies to the original subjects. */
@@ -72,6 +74,8 @@ export interface RewriteTaskResult {
   copy: { summary: ArchiveSummary; sha256: string | undefined; identity: FileIdentity };
   /** Stream state of the copy, in the form of `backup.json`. */
   state: JsonObject;
+  /** Whether the changes have left the last sequence without a message. */
+  endsInGap: boolean;
   /** Number of messages that the filter dropped. */
   dropped: number;
   /** Lowest sequence that the filter dropped. Absent if it dropped nothing. */

@@ -1,3 +1,4 @@
+import { parseNextSequenceOption } from '../../../engine';
 import type { Services } from '../../createServices';
 import { t } from '../../ui/l10n';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
@@ -6,6 +7,7 @@ import {
   checkOptionNames,
   invalidOptionError,
   readOptionalInteger,
+  readOptionalString,
   readOptionalStrings,
   readPermit,
   readRequiredString,
@@ -20,14 +22,23 @@ export function createRollBackStreamCommand(
 ): Command<'rollBackStream'> {
   return {
     run: async (options) => {
-      const raw = checkOptionNames(options, ['context', 'stream', 'until', 'maxDropped', 'confirm', 'confirmContext']);
+      const raw = checkOptionNames(options, [
+        'context',
+        'stream',
+        'until',
+        'maxDropped',
+        'nextSequence',
+        'confirm',
+        'confirmContext',
+      ]);
       readStreamNamesOption(raw, 'stream');
       const stream = readRequiredString(raw, 'stream');
       const until = readFilterOptions(raw)?.until;
       if (until === undefined) throw invalidOptionError('until', t('is missing'));
       const maxDropped = readOptionalInteger(raw, 'maxDropped', { min: 1, max: Number.MAX_SAFE_INTEGER });
       const confirmed = readOptionalStrings(raw, 'confirm') ?? [];
-      const request = { stream, until, confirmed, ...(maxDropped !== undefined && { maxDropped }) };
+      const nextSequence = parseNextSequenceOption(readOptionalString(raw, 'nextSequence'));
+      const request = { stream, until, nextSequence, confirmed, ...(maxDropped !== undefined && { maxDropped }) };
       const { streams, seconds } = await runRollback(
         transfers,
         readPermit(guard, options),

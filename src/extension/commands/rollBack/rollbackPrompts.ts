@@ -22,8 +22,9 @@ import { buildHeadline } from '../../ui/describeFindings';
 import { countOf, describeTimestamp } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, createStepActions } from '../../ui/notify';
-import { confirm, promptForText } from '../../ui/questions/ask';
+import { promptForText } from '../../ui/questions/ask';
 import { withBackNavigation } from '../../ui/questions/backNavigation';
+import { showModal } from '../../ui/questions/dialogs';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { chooseMessage } from '../delete/chooseMessage';
@@ -38,6 +39,14 @@ interface ChosenStream {
   context: string;
   stream: string;
   shown?: ShownMessages;
+}
+
+/** A rollback that the user has to confirm. */
+interface Proposal {
+  point: RollbackPoint;
+  plan: PointInTimePlan;
+  /** Whether the stream has received more messages than an earlier proposal would have dropped. */
+  hasGrown: boolean;
 }
 
 /** Prompts for a stream and a point in time, shows the plan, and reports the result of the rollback. */
@@ -60,16 +69,19 @@ export class RollbackPrompts {
       shown === undefined ? await promptForPoint(titleOf(stream), prompt) : await choosePointFromMessages(shown);
     if (until === undefined) return;
     const point = { stream, until };
+    let next = await this.confirmAndRun(context, { point, plan: await this.plan(context, point), hasGrown: false });
+    // Start a new history of prompts, because the Back button would otherwise replay the confirmed attempt.
+    while (next !== undefined) {
+      const proposal = next;
+      next = await withBackNavigation(() => this.confirmAndRun(context, proposal));
+    }
+  }
+
+  private async plan(context: string, point: RollbackPoint): Promise<PointInTimePlan> {
     const title = t('Counting the messages of {0} in {1}', point.stream, context);
-    const firstPlan = await this.services.transfers.run(context, { title }, (target, ctx) =>
+    return await this.services.transfers.run(context, { title }, (target, ctx) =>
       planPointInTime({ ...point, ...target }, ctx),
     );
-    let plan = await this.confirmAndRun(context, point, firstPlan, false);
-    // Start a new history of prompts, because the Back button would otherwise replay the confirmed attempt.
-    while (plan !== undefined) {
-      const newPlan = plan;
-      plan = await withBackNavigation(() => this.confirmAndRun(context, point, newPlan, true));
-    }
   }
 
   private async chooseStream(selection: Selection): Promise<ChosenStream | undefined> {
@@ -115,16 +127,18 @@ export class RollbackPrompts {
     );
   }
 
-  /** Returns the plan to confirm next if the stream received more messages, or undefined if the command is finished. */
-  private async confirmAndRun(
-    context: string,
-    point: RollbackPoint,
-    plan: PointInTimePlan,
-    hasGrown: boolean,
-  ): Promise<PointInTimePlan | undefined> {
+  /** Returns the proposal to confirm next, or undefined if the command is finished. */
+  private async confirmAndRun(context: string, { point, plan, hasGrown }: Proposal): Promise<Proposal | undefined> {
     const { stream } = point;
     const name = escapeInvisible(stream);
-    if (!(await confirm(buildQuestion(context, point), describePlan(plan, hasGrown), t('Roll Back')))) return undefined;
+    const reuse = t('Use Next Sequence "backup"…');
+    const buttons = [t('Roll Back'), ...(plan.canReuseSequences ? [reuse] : [])];
+    const choice = await showModal('warning', buildQuestion(context, point), describePlan(plan, hasGrown), ...buttons);
+    if (choice === undefined) return undefined;
+    if (choice === reuse) {
+      const reusing = { ...point, nextSequence: 'backup' as const };
+      return { point: reusing, plan: await this.plan(context, reusing), hasGrown: false };
+    }
     const dropped = countOf(plan.dropped, 'message');
     const effect = plan.isGrowing
       ? t('{0} will lose at least {1}.', name, dropped)
@@ -135,7 +149,7 @@ export class RollbackPrompts {
     const request = { ...point, confirmed: [stream], maxDropped, server: plan.server };
     const result = await runRollback(this.services.transfers, permit, request);
     if (result.newPlan === undefined) this.report(context, result);
-    return result.newPlan;
+    return result.newPlan && { point, plan: result.newPlan, hasGrown: true };
   }
 
   private report(context: string, result: RestoreResult): void {
@@ -222,7 +236,7 @@ function titleOf(stream: string): string {
   return t('Roll Back {0}', escapeInvisible(stream));
 }
 
-type RollbackPoint = Pick<RollBackRequest, 'stream' | 'until'>;
+type RollbackPoint = Pick<RollBackRequest, 'stream' | 'until' | 'nextSequence'>;
 
 export async function runRollback(
   transfers: Transfers,

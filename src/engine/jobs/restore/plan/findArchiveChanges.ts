@@ -10,6 +10,7 @@ import { exceedsMaxPayload } from '../../source/notRestorable';
 import { chooseLastSequence, resolveNextSequence } from '../rewrite/nextSequence';
 import { findBucketRename } from '../rewrite/renameBucket';
 import { losesZeroOnReplica } from './effects/consumerRecreation';
+import { mayEndAtLastMessage } from './effects/emptyEnd';
 import type { Declarations } from './freshStreams';
 import type { RestoreRequest } from './restorePlan';
 
@@ -21,6 +22,8 @@ interface ArchiveTarget {
   declared?: Declarations | undefined;
   /** The last sequence that the existing followers have read. Default: 0. */
   followerEnd?: bigint | undefined;
+  /** The names of the streams that have followers, on the server or in the backup. */
+  followed: ReadonlySet<string>;
 }
 
 /**
@@ -47,7 +50,7 @@ export function findArchiveChanges(
   }: RestoreRequest,
   { rules, server }: Pick<JetStreamApi, 'rules' | 'server'>,
   source: SourceStream,
-  { name, live, declared, followerEnd = 0n }: ArchiveTarget,
+  { name, live, declared, followerEnd = 0n, followed }: ArchiveTarget,
   summary?: ArchiveSummary,
 ): ArchiveChanges | undefined {
   const { config = { name: source.name } } = source;
@@ -85,6 +88,7 @@ export function findArchiveChanges(
   if (!isNeeded && !(summary && mayLoseFailedJobs(sent, summary))) return undefined;
   const consumers = requested ?? declared?.consumers;
   const continues = isRecreation && (deletedCreated ?? live?.created);
+  const isRewound = nextSequence === 'backup' && filter?.until !== undefined && mayEndAtLastMessage(sent, followed);
   return {
     isOptional: !isNeeded && !isRecreation,
     isOnlyContinued: isContinued && !hasOtherChanges,
@@ -95,6 +99,7 @@ export function findArchiveChanges(
     ...(continues && { continues }),
     ...(consumers && { consumers }),
     ...(isContinued && { lastSeq }),
+    ...(isRewound && { endsAtLastMessage: true }),
     ...(needsV1 && { format: 'v1' }),
     ...(isTooLarge && rules.readsArchiveV2 && !continues && { isNewStream: true }),
   };

@@ -2,16 +2,14 @@ import type { SourceStream } from '../../../backupSet/read/source';
 import { decodeDeployment } from '../../../catalog/judgement/deployment';
 import { describeOwnNameChange } from '../../../catalog/queries/describeServerChange';
 import { assertFieldSpelling } from '../../../config/fields/overrides';
-import { originStreamNamesOf, sortOriginsFirst } from '../../../config/names/origins';
+import { originStreamNamesOf } from '../../../config/names/origins';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
-import { BackupError, toBackupError } from '../../../errors';
-import type { StreamInfo } from '../../../model';
+import { BackupError } from '../../../errors';
 import { assertOwnAccount } from '../../../nats/api/importedApi';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
-import { toStreamState } from '../../../nats/api/replies';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
 import { onAbort } from '../../../util/async/abort';
-import { EventLoopYielder, mapYielding } from '../../../util/async/eventLoopYielder';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../util/async/inParallel';
 import {
   canValidateOnServer,
@@ -20,32 +18,26 @@ import {
 } from '../../configuration/plan/validateOnServer';
 import type { OperationContext } from '../../run/operationContext';
 import { connectForRun } from '../../server/connectForRun';
-import { describeSkippedEmptyStream, isUnusedStream } from '../../server/emptyStreams';
+import { isUnusedStream } from '../../server/emptyStreams';
 import { assignedStreamsOf } from '../../server/findAssignedStream';
 import { compareOwner } from '../../server/readOwner';
 import { identifyDeployment, identifyServer } from '../../server/knownServer';
 import { releaseConnection, takeIdleConnection } from '../../server/reuseConnections';
-import { statisticsOfArchive } from '../../sets/verify/archiveStatistics';
 import { openBackup, type OpenedBackup } from '../../source/openBackup';
-import { checkAgainstServer } from '../checks/checkAgainstServer';
 import { replicasByPlacement } from '../checks/checkPlacement';
-import { checkMaxAge } from '../checks/limitRemovals';
-import { addStoredBytes, computeStoredBytes } from '../checks/storedBytes';
-import type { StoredBytes, TargetServer } from '../checks/targetServer';
-import { addOmittedConsumers } from './addOmittedConsumers';
+import { addStoredBytes } from '../checks/storedBytes';
+import type { TargetServer } from '../checks/targetServer';
 import { chooseStreams } from './chooseStreams';
-import { describeConsumerStarts } from './effects/consumerRecreation';
 import { EarlierOperations } from './effects/earlierOperations';
 import { ArchiveLookup } from './effects/archiveLookup';
 import { planDependents } from './effects/dependents';
-import { describeConversion, describeUploadLoss, mayDropByTtl } from './effects/describeUploadLoss';
 import { FinishedRestores } from './effects/finishedRestores';
-import { describeFilterEffects } from './effects/filterWarnings';
 import { planOriginResets } from './effects/planOriginResets';
-import { readFollowerEnds } from './effects/followerEnds';
+import { withEmptyEndNote } from './effects/emptyEnd';
+import { listFollowedStreams, readFollowerEnds } from './effects/followerEnds';
 import { warnOfRemoteFollowers } from './effects/warnOfRemoteFollowers';
 import { withOmittedEntries } from './effects/withOmittedEntries';
-import { isFilledByRun, streamNotEmptyError } from './emptyReplacement';
+import { isFilledByRun } from './emptyReplacement';
 import { findArchiveChanges } from './findArchiveChanges';
 import { planRestoreOverMissingStream } from './lostStreams';
 import { planMergeSeries } from './merge/planMergeSeries';
@@ -54,28 +46,28 @@ import { planWithMirrors } from './merge/planWithMirrors';
 import { scheduleMergePlans } from './merge/scheduleMergePlans';
 import { withFollowerPositions } from './merge/withFollowerPositions';
 import { warnOfForgottenMessageIds } from './messageIds';
+import { checkRaisedMirror, findStallingOrigins, raiseMirrorEnds } from './mirrorGaps';
 import { resolveNewNames } from './newNames';
 import { checkEarlierUpload, checkSkippedStream } from './partialStreams';
 import { listRepeatedRestores, planClosedSwaps, withoutClosedUploads } from './planClosedSwap';
 import { planStoredFiles, rejectLoadedStreams } from './planStoredFiles';
-import { prepareUpload, raiseToOriginLimits, type PreparedStream, type PreparedUpload } from './prepareUpload';
+import { planStreams, storedBytesOf } from './planStreams';
+import { prepareUpload, raiseToOriginLimits, type PreparedStream } from './prepareUpload';
 import { probeReplacements } from './probeReplacements';
 import { raiseConsumerLimit } from './raiseConsumerLimit';
 import { readTarget } from './readTarget';
 import { Declarations, withRepairDetails } from './freshStreams';
 import { partitionReplacedStreams, planReplacement, subtractStreamUsage } from './replacement';
 import {
-  createRejectedStream,
   listTemporaryFiles,
-  toSizedStream,
+  rejectPlannedStream,
   uploadsOf,
   type PlannedStream,
-  type PlannedUpload,
   type RestorePlan,
   type RestoreRequest,
 } from './restorePlan';
 import { planServerOwnedObjects } from './serverOwnedObjects';
-import { planRollbackSpace, planServerSpace } from './space/planSpace';
+import { planServerSpace } from './space/planSpace';
 import { planUpdates } from './updateExisting';
 import { verifySources, type FindChanges } from './verifySources';
 
@@ -167,9 +159,10 @@ async function createPlan(
     await api.detectLeaderVersions(listing.streams);
     if (isEmptyOnly) for (const live of listing.streams) if (!isUnusedStream(live)) toReplace.delete(live.config.name);
     const targets = new Map(chosen.map((source) => [restoredNameOf(source), source]));
-    const followerEnds = await readFollowerEnds(api, request, targets, listing.streams, toReplace);
+    const followerEnds = await readFollowerEnds(api, request, targets, listing.streams, toReplace, manifest);
+    const followed = listFollowedStreams([...listing.streams, ...chosen].map(({ config }) => config));
     const positioned = await withFollowerPositions(api, request, listing.streams);
-    const planning = { request: positioned, backup, pool, api, followerEnds, plannedAt: Date.now() };
+    const planning = { request: positioned, backup, pool, api, followerEnds, followed, plannedAt: Date.now() };
     const merges = await scheduleMergePlans(isMerge ? chosen : [], listing.streams, planning, ctx);
     for (const { name } of merges.finished) toReplace.delete(name);
     const { going, staying } = partitionReplacedStreams(toReplace, listing.streams);
@@ -192,11 +185,30 @@ async function createPlan(
             { ...positioned, deletedLastSeq: earlier.deletedLastSeqOf(name) },
             api,
             source,
-            { name, live: replaced.get(name), declared: declared.get(name), followerEnd: followerEnds.get(name) },
+            {
+              name,
+              live: replaced.get(name),
+              declared: declared.get(name),
+              followerEnd: followerEnds.get(name),
+              followed,
+            },
             summary,
           );
     };
-    const verified = await verifySources(toVerify, { ...request, backup, pool, findChanges }, ctx);
+    const verify = (sources: SourceStream[], find: FindChanges) =>
+      verifySources(sources, { ...request, backup, pool, findChanges: find }, ctx);
+    const verified = await raiseMirrorEnds(await verify(toVerify, findChanges), {
+      rules: api.rules,
+      request,
+      listed: listing.streams,
+      restoredNameOf,
+      isKept: (name) => listed.has(name),
+      rewrite: async (stream, changes) => {
+        const sources = toVerify.filter(({ name }) => name === stream);
+        return (await verify(sources, (...args) => ({ ...findChanges(...args), ...changes, isOptional: false })))[0]!;
+      },
+    });
+    const stalling = findStallingOrigins(api.rules, request, targets, listing.streams, followerEnds);
     const earlierUploads = uploadsOf(request.plannedEarlier ?? []);
     const server: TargetServer = {
       rules: api.rules,
@@ -220,7 +232,10 @@ async function createPlan(
     const preparedStreams = raiseToOriginLimits(
       [...merges.archives.map((each) => prepareMergedUpload(each, server)), ...uploads],
       server,
-    ).map((each) => raiseConsumerLimit(each, server));
+    ).map((each) => {
+      const error = listed.has(each.name) ? undefined : stalling.get(each.name);
+      return error ? { name: each.name, error } : raiseConsumerLimit(each, server);
+    });
     const validations =
       request.askServer === false
         ? server.validations
@@ -260,7 +275,12 @@ async function createPlan(
     const loading = await planStoredFiles(api, probed, found, { ...request, manifest });
     const mayHaveRemoteFollowers =
       account.domain !== undefined && (isOwnBackup || request.isRepair) && !request.followsDeletion;
-    const streams = (await planServerOwnedObjects(api, loading, request.plannedEarlier ?? [], found)).map((stream) => ({
+    const refused = new Set([...run, ...loading].flatMap(({ name, action }) => (action === 'refused' ? name : [])));
+    const ended = loading.map((each) => {
+      const error = checkRaisedMirror(each, (origin) => refused.has(origin));
+      return error ? rejectPlannedStream(each, error) : withEmptyEndNote(each, request, followed);
+    });
+    const streams = (await planServerOwnedObjects(api, ended, request.plannedEarlier ?? [], found)).map((stream) => ({
       ...stream,
       warnings: [
         ...warnings,
@@ -305,10 +325,6 @@ async function createPlan(
   }
 }
 
-function storedBytesOf(upload: PlannedUpload): StoredBytes {
-  return computeStoredBytes(toSizedStream(upload));
-}
-
 /** Has the server validate the configurations of the streams that do not exist yet. Creates nothing. */
 async function validateNewStreamsOnServer(
   api: JetStreamApi,
@@ -324,93 +340,4 @@ async function validateNewStreamsOnServer(
     return canValidateOnServer(api, 'stream', config) ? [validationRequest] : [];
   });
   return (await validateAllOnServer(api, requests.flat(), signal)).answers;
-}
-
-/** Plans the streams in restore order, so that each is checked against those restored before it. */
-async function planStreams(
-  preparedStreams: readonly PreparedStream[],
-  request: RestoreRequest,
-  server: TargetServer,
-  { kept, replaced }: Record<'kept' | 'replaced', ReadonlyMap<string, StreamInfo>>,
-): Promise<PlannedStream[]> {
-  let { plannedBytes: bytes } = server;
-  const ordered = sortOriginsFirst(preparedStreams, (each) =>
-    'upload' in each ? each.upload.source.config : { name: each.name },
-  );
-  const streams: PlannedStream[] = [];
-  const yielder = new EventLoopYielder();
-  for (const each of ordered) {
-    await yielder.yieldIfDue();
-    const current = { ...server, plannedBytes: bytes };
-    const checked =
-      'error' in each
-        ? { ...each, ...createRejectedStream(each.name, each.error) }
-        : await planStream(each, request, current, kept.get(each.name));
-    const planned = planRollbackSpace(checked, replaced.get(each.name), request, current);
-    streams.push(planned);
-    if (planned.action !== 'restore' || planned.upload === undefined) continue;
-    server.streams.set(planned.upload.config);
-    bytes = addStoredBytes(bytes, storedBytesOf(planned.upload));
-  }
-  return streams;
-}
-
-/** @param live The existing stream of the same name, if it responds and is not replaced. */
-async function planStream(
-  { warnings, advice, ...prepared }: PreparedUpload,
-  request: RestoreRequest,
-  server: TargetServer,
-  live: StreamInfo | undefined,
-): Promise<PlannedStream> {
-  const stream = { ...prepared, upload: await addOmittedConsumers(prepared.upload, server) };
-  const { name, upload } = stream;
-  const { summary, source, config } = upload;
-  const { missingConsumers } = source;
-  const isRestoredBefore = uploadsOf(request.plannedEarlier ?? []).some((each) => each.config.name === name);
-  const exists = isRestoredBefore || (server.present.has(name) && !server.unresponsiveStreams.has(name));
-  const base = { ...stream, exists, trimmed: false, expected: statisticsOfArchive(summary, missingConsumers.length) };
-  if (exists && request.existing === 'skip') {
-    const skipWarning = live && describeSkippedEmptyStream(live, summary.messages);
-    return { ...base, action: 'skip', warnings, ...(skipWarning !== undefined && { skipWarning }) };
-  }
-  try {
-    if (live !== undefined && request.existing === 'replace-empty') throw streamNotEmptyError(live);
-    if (exists) throw new BackupError('streamExists', `Stream ${name} already exists`, { serverCode: 10058 });
-    const toRestore = {
-      config,
-      summary,
-      state: toStreamState(source.state),
-      missingConsumers,
-      isRepair: request.isRepair,
-      isRecreation: request.isRecreation === true,
-    };
-    const check = await checkAgainstServer(toRestore, server);
-    checkMaxAge(config, source.config, summary, server.now.getTime());
-    const savedErrorMessage = source.manifestEntry?.error?.message;
-    const incompleteWarnings =
-      savedErrorMessage === undefined
-        ? []
-        : [`This backup is incomplete. It was saved with this error: ${savedErrorMessage}`];
-    const isConverted = mayDropByTtl(upload) && check.v1Variants.length > 0;
-    const loss = isConverted ? undefined : describeUploadLoss(upload);
-    // These two upload the live stream's own messages, and must keep all of them.
-    if (loss !== undefined && (request.isRecreation || stream.merge)) throw new BackupError('notSupported', loss);
-    const dataRiskWarnings = [
-      loss ?? [],
-      isConverted ? describeConversion(upload) : [],
-      incompleteWarnings,
-      describeFilterEffects(upload),
-      describeConsumerStarts(upload, server.rules),
-    ].flat();
-    return {
-      ...base,
-      ...check,
-      ...(advice && { advice }),
-      action: 'restore',
-      warnings: [...warnings, ...dataRiskWarnings, ...check.warnings],
-    };
-  } catch (error) {
-    const rejected = createRejectedStream(name, toBackupError(error));
-    return { ...base, ...rejected, exists, expected: base.expected, upload, warnings };
-  }
 }

@@ -4,6 +4,7 @@ import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../../c
 import { tierNameOf } from '../../../config/verdict/server/accountRules';
 import type { AccountInfo, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { warnOfHomePlacement } from '../../safety/homePlacement';
 import { planIntakeWarnings } from '../../safety/intakeWarnings';
 import { listConsumersInUse } from '../../server/clientRestart';
 import { checkClusterSize } from '../checks/checkClusterSize';
@@ -81,7 +82,8 @@ export async function planReplacement(
   if (isTrial) return { ...planned, action: 'replace', exists: true };
   const consumers = await api.readConsumerListing(live.config.name);
   const lasting = withoutTemporaryReaders(consumers, live.config);
-  const publisherWarnings = isInternal ? [] : await planIntakeWarnings(api, live.config);
+  const placementWarnings = warnOfHomePlacement(api, live, upload.config);
+  const clientWarnings = isInternal ? [] : [...(await planIntakeWarnings(api, live.config)), ...placementWarnings];
   const replacement: PlannedStream = {
     ...planned,
     action: 'replace',
@@ -99,9 +101,13 @@ export async function planReplacement(
     const warnings = planned.warnings.map((each) =>
       !hasReaders && typeof each !== 'string' && each.kind === 'renumbered' ? toDetail(each.text) : each,
     );
-    return { ...replacement, action: 'merge', warnings: [...warnings, ...publisherWarnings] };
+    return {
+      ...replacement,
+      action: 'merge',
+      warnings: [...warnings, ...warnOfReusedSequences(live, upload), ...clientWarnings],
+    };
   }
-  if (isRecreation) return replacement;
+  if (isRecreation) return { ...replacement, warnings: [...planned.warnings, ...placementWarnings] };
   if (isEmpty) {
     const empty = await planEmptyReplacement(
       api,
@@ -113,7 +119,7 @@ export async function planReplacement(
     return {
       ...replacement,
       ...empty,
-      warnings: [...empty.warnings, ...publisherWarnings, ...planned.warnings],
+      warnings: [...empty.warnings, ...clientWarnings, ...planned.warnings],
     };
   }
   const newerMessages = await findNewerMessages(api, live, upload);
@@ -140,7 +146,7 @@ export async function planReplacement(
       ...deletionWarnings,
       ...consumerChanges.warnings,
       ...sequenceWarnings,
-      ...publisherWarnings,
+      ...clientWarnings,
       ...planned.warnings,
     ],
   };

@@ -1,7 +1,7 @@
 import type { StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { OperationContext } from '../../run/operationContext';
-import { findHomePlacement, withHomePlacement, type Placement } from '../../safety/homePlacement';
+import { connectedClusterOf, findHomePlacement, withHomePlacement, type Placement } from '../../safety/homePlacement';
 import { awaitStreamLeader } from '../../server/streamAvailability';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import { listUploadVariants, minPeakBytesOf, reservedBytesOf } from '../checks/listUploadVariants';
@@ -95,8 +95,8 @@ export class ReplacementSpace {
     config: StreamConfig,
     planned: PlannedStream | undefined,
   ): Promise<void> {
-    const connected = api.clustered && api.isHandledLocally ? api.server.clusterName : undefined;
-    this.home = findHomePlacement(live, config, (await probeServerRules(api, config, this.ctx.emit)) ?? connected);
+    const chosen = (await probeServerRules(api, config, this.ctx.emit)) ?? connectedClusterOf(api);
+    this.home = findHomePlacement(live, config, chosen);
     if (this.home === undefined) return;
     const probe = planned?.needsPlacementProbe ? probePlacement : probeServerRules;
     await probe(api, withHomePlacement(config, this.home), this.ctx.emit);

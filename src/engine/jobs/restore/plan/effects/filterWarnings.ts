@@ -26,8 +26,12 @@ export function describeFilterEffects(upload: PlannedUpload): string[] {
     ...describeSplitBatch(rewritten.batchStart),
     ...describeSplitObjects(upload, filter),
     ...describeOriginEffects(config),
-    `The sequences of dropped messages are not reused: new messages start at ${summary.lastSeq + 1n} or later.`,
-    ...describeConsumers(upload, rewritten),
+    ...(rewritten.changes.endsAtLastMessage && !rewritten.endsInGap
+      ? [`New messages start at sequence ${summary.lastSeq + 1n}. Consumers that had passed it continue there.`]
+      : [
+          `The sequences of dropped messages are not reused: new messages start at ${summary.lastSeq + 1n} or later.`,
+          ...describeConsumers(upload, rewritten),
+        ]),
     ...limit,
   ];
 }

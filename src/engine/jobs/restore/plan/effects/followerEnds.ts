@@ -2,6 +2,7 @@
  * Finds how far the followers of a restored stream have read. A follower resumes after that position, so it would silently miss
  * every new message that reuses a sequence up to there.
  */
+import type { Manifest, ManifestStream } from '../../../../backupSet/manifest/manifest';
 import type { SourceStream } from '../../../../backupSet/read/source';
 import type { StreamConfig, StreamInfo } from '../../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../../nats/api/jetstreamApi';
@@ -9,6 +10,7 @@ import { bigintOf, textOf } from '../../../../nats/api/replies';
 import { findArchivedSourcePosition } from '../../../../nats/api/sourcePosition';
 import { inParallel } from '../../../../util/async/inParallel';
 import { maxBigint } from '../../../../util/bigintBounds';
+import { clockSkewMs, isServerTime } from '../../../../util/serverTime';
 import { listFollowerLinks, listLocalLinks, readFollowerPosition } from '../../../server/followerLinks';
 import { isAutoNextSequence } from '../../rewrite/nextSequence';
 import type { PlannedUpload, RestoreRequest } from '../restorePlan';
@@ -26,24 +28,34 @@ export async function readFollowerEnds(
   targets: ReadonlyMap<string, SourceStream>,
   listed: readonly StreamInfo[],
   toReplace: ReadonlySet<string>,
+  manifest: Manifest | undefined,
 ): Promise<Map<string, bigint>> {
   const ends = new Map<string, bigint>();
   if (!isAutoNextSequence(nextSequence)) return ends;
   const liveByName = new Map(listed.map((live) => [live.config.name, live]));
+  const saved = new Map(manifest?.streams.map((each) => [each.name, each]));
   await inParallel(listFollowerLinks(listed), maxConcurrentApiRequests, async ({ follower, link }) => {
     const name = findSequenceOwner(textOf(link['name']), (each) => targets.get(each)?.config);
-    const { config, state } = targets.get(name) ?? {};
+    const { config, state, manifestEntry } = targets.get(name) ?? {};
     const live = liveByName.get(name);
     if (config === undefined || (live !== undefined && !toReplace.has(name))) return;
+    const received = countReceivedSince(manifestEntry?.takenAt, follower, saved.get(follower.config.name));
     const position =
       (await readFollowerPosition(api, { follower, link }, config)) ??
-      estimatePosition(follower, live, bigintOf(state?.['last_seq']));
+      estimatePosition(follower, live, bigintOf(state?.['last_seq']) + received);
     // A merge that moves messages behind a follower's position makes it copy them again.
     if (existing === 'merge' && live !== undefined && hasCopiedUpTo(api, follower, position, live)) return;
     // The follower can still reach the end of an existing origin.
     ends.set(name, [position, live?.state.lastSeq ?? 0n].reduce(maxBigint, ends.get(name) ?? 0n));
   });
   return ends;
+}
+
+/** Returns the names of the origins of these streams. */
+export function listFollowedStreams(configs: readonly (StreamConfig | undefined)[]): Set<string> {
+  return new Set(
+    configs.flatMap((config) => (config ? listLocalLinks(config) : []).map((link) => textOf(link['name']))),
+  );
 }
 
 /** Returns the positions that a follower's backup has in its origins. */
@@ -65,12 +77,36 @@ export function findSequenceOwner(stream: string, configOf: (name: string) => St
   return owner;
 }
 
-/** Estimates the position of a sourcing stream that does not show it, such as a drained work queue before 2.15. */
-function estimatePosition({ config, state }: StreamInfo, origin: StreamInfo | undefined, backupEnd: bigint): bigint {
-  // All of its messages may be newer than the backup. This is an upper bound, unless the source has a filter or the origin had gaps.
-  if (origin === undefined || isCreatedAfter(origin, state.lastTime)) return backupEnd + state.lastSeq;
+/**
+ * Estimates the position of a sourcing stream that does not show it, such as a drained work queue before 2.15.
+ *
+ * @param bound The backup's end plus the follower's later messages. The position is higher only if the source has a filter or the origin had gaps.
+ */
+function estimatePosition({ config, state }: StreamInfo, origin: StreamInfo | undefined, bound: bigint): bigint {
+  if (origin === undefined || isCreatedAfter(origin, state.lastTime)) return bound;
   // The end of the existing origin covers the position, except after a rewind. The number of copied messages can reveal that.
   return config.sources?.length === 1 && !config.subjects?.length ? state.lastSeq : 0n;
+}
+
+/**
+ * Returns an upper bound for the messages that a follower has stored since the snapshot of its origin.
+ *
+ * @param saved The follower in the origin's backup set.
+ */
+function countReceivedSince(
+  snapshotTime = '',
+  { created, state }: StreamInfo,
+  saved: ManifestStream | undefined,
+): bigint {
+  const precedesSnapshot = (time: string, marginMs: number) =>
+    isServerTime(time) && Date.parse(time) + marginMs < Date.parse(snapshotTime);
+  if (precedesSnapshot(state.lastTime, clockSkewMs)) return 0n;
+  const { sample = {}, takenAt = '' } = saved ?? {};
+  // A follower that was saved after its origin can already have had newer messages, which only two machines' clocks reveal.
+  const marginMs = Date.parse(takenAt) <= Date.parse(snapshotTime) ? 0 : clockSkewMs;
+  const isEarlier = sample['created'] === created && precedesSnapshot(textOf(sample['last_ts']), marginMs);
+  const before = isEarlier ? bigintOf(sample['last_seq']) : 0n;
+  return before <= state.lastSeq ? state.lastSeq - before : state.lastSeq;
 }
 
 /** Returns whether a stream began after a time. A restored stream can have messages from before its creation. */

@@ -24,6 +24,8 @@ export interface MergePlanning {
   api: JetStreamApi;
   /** The result of `readFollowerEnds`. */
   followerEnds: ReadonlyMap<string, bigint>;
+  /** The names of the streams that have followers, on the server or in the backup. */
+  followed: ReadonlySet<string>;
   /** Time at which the existing streams were listed, in milliseconds since the Unix epoch. */
   plannedAt: number;
   /** Temporary backups of existing streams, by name. A stream without one is backed up separately. */

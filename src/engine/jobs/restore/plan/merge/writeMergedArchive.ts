@@ -15,6 +15,7 @@ import type { OperationContext } from '../../../run/operationContext';
 import { buildVerifyTask } from '../../../sets/verify/archiveStatistics';
 import { chooseLastSequence, resolveNextSequence } from '../../rewrite/nextSequence';
 import { listInexactConsumers } from '../effects/describeRepeats';
+import { mayEndAtLastMessage } from '../effects/emptyEnd';
 import { findBucket, isSmallMerge, runMergeTask, type MergePlanning } from './mergePlanning';
 import { withPlanningBackup } from './withPlanningBackup';
 
@@ -29,7 +30,7 @@ export async function writeMergedArchive(
   planning: MergePlanning,
   ctx: OperationContext,
 ): Promise<{ result: MergeTaskResult; file: TemporaryEntry; config: StreamConfig; inexactConsumers: string[] }> {
-  const { request, backup: opened, pool, followerEnds } = planning;
+  const { request, backup: opened, pool, followerEnds, followed } = planning;
   const { name } = source;
   const { filter = {}, isDeletedOriginal = false, earlierMerge: earlier } = request;
   const mirror = request.mirrors?.get(name)?.archive;
@@ -62,6 +63,7 @@ export async function writeMergedArchive(
       isFresh: request.repairs?.get(name)?.isRecreated === true,
       isBucket: findBucket(config) !== undefined,
       nextSeq: Number(nextSeq),
+      endsAtLastMessage: nextSequence === undefined && !isDeletedOriginal && mayEndAtLastMessage(config, followed),
       configOption: isDeletedOriginal ? 'an update of the stream' : optionName('config'),
       path: file.path,
       isSmall: isSmallMerge(source, live.state.bytes),

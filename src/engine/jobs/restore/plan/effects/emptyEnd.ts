@@ -1,0 +1,47 @@
+/**
+ * An event store replays a stream up to its last sequence, and appends on the condition that this sequence is that of its last
+ * message. It is blocked while the sequence has no message.
+ */
+import type { StreamConfig } from '../../../../model';
+import { bucketOf } from '../../../../util/bucketNames';
+import { toDetail, describeEmptyEndRemedies, type PlanWarning } from '../../../run/planNotes';
+import { isAutoNextSequence } from '../../rewrite/nextSequence';
+import type { PlannedStream, RestoreRequest } from '../restorePlan';
+
+/**
+ * Returns whether a cut or a merge may give up the sequences after its last message.
+ *
+ * @param followed The names of the streams that have followers. A follower would silently miss the messages in those sequences.
+ */
+export function mayEndAtLastMessage(config: StreamConfig, followed: ReadonlySet<string>): boolean {
+  return mayBeEventStore(config) && !followed.has(config.name);
+}
+
+/** Adds a note to a stream whose last sequence the restore leaves without a message. */
+export function withEmptyEndNote(
+  planned: PlannedStream,
+  { nextSequence }: RestoreRequest,
+  followed: ReadonlySet<string>,
+): PlannedStream {
+  const { upload, action, merge } = planned;
+  if (!upload?.rewritten?.endsInGap || action === 'refused' || !mayBeEventStore(upload.config)) return planned;
+  const { config, summary, rewritten } = upload;
+  const { dropped, changes } = rewritten;
+  const canEndEarlier = mayEndAtLastMessage(config, followed) && summary.messages > 0;
+  const isAvoidable = merge ? canEndEarlier : dropped === 0 || (canEndEarlier && changes.filter?.until !== undefined);
+  const effect = `Sequence ${summary.lastSeq} has no message, so a replay to the end waits, and an append after the last message gets error 10071.`;
+  const reason = followed.has(config.name) ? ' The stream keeps that sequence, because it has followers.' : '';
+  const unavoidable = `${effect}${reason} The next message ends that.`;
+  const note: PlanWarning =
+    nextSequence === 'backup'
+      ? unavoidable
+      : isAvoidable && isAutoNextSequence(nextSequence)
+        ? { kind: 'emptyEnd', text: `${effect} ${describeEmptyEndRemedies()}` }
+        : toDetail(unavoidable);
+  return { ...planned, warnings: [...planned.warnings, note] };
+}
+
+/** A queue has gaps anyway, a bucket gets a last entry, and the sequences of a mirror belong to its origin. */
+function mayBeEventStore({ name, retention = 'limits', mirror }: StreamConfig): boolean {
+  return retention === 'limits' && mirror === undefined && bucketOf(name) === undefined;
+}
