@@ -7,6 +7,7 @@ import { messageOf } from '../../src/engine/errors';
 import { inParallel } from '../../src/engine/util/async/inParallel';
 import { repositoryRoot } from '../support/servers/tools';
 import { listAccountCases } from './accounts/accountCases';
+import { listClientCases } from './clients/clientCases';
 import { compareCase, type CaseResult, type ComparedCase, type ComparedTool, type Outcome } from './compareCase';
 import { listFolderCases } from './folders/folderCases';
 import { isIntended } from './intendedDifferences';
@@ -15,6 +16,7 @@ import { listLocationCases } from './locations/locationCases';
 const parts: Record<string, (seed: number) => ComparedCase[]> = {
   cluster: (seed) => listAccountCases(3, seed),
   standalone: (seed) => listAccountCases(1, seed),
+  clients: listClientCases,
   folders: listFolderCases,
   locations: listLocationCases,
 };
