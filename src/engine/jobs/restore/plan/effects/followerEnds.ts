@@ -9,7 +9,7 @@ import { maxConcurrentApiRequests, type JetStreamApi } from '../../../../nats/ap
 import { bigintOf, textOf } from '../../../../nats/api/replies';
 import { findArchivedSourcePosition } from '../../../../nats/api/sourcePosition';
 import { inParallel } from '../../../../util/async/inParallel';
-import { maxBigint } from '../../../../util/bigintBounds';
+import { maxBigint, minBigint } from '../../../../util/bigintBounds';
 import { clockSkewMs, isServerTime } from '../../../../util/serverTime';
 import { listFollowerLinks, listLocalLinks, readFollowerPosition } from '../../../server/followerLinks';
 import { isAutoNextSequence } from '../../rewrite/nextSequence';
@@ -85,7 +85,7 @@ export function findSequenceOwner(stream: string, configOf: (name: string) => St
 function estimatePosition({ config, state }: StreamInfo, origin: StreamInfo | undefined, bound: bigint): bigint {
   if (origin === undefined || isCreatedAfter(origin, state.lastTime)) return bound;
   // The end of the existing origin covers the position, except after a rewind. The number of copied messages can reveal that.
-  return config.sources?.length === 1 && !config.subjects?.length ? state.lastSeq : 0n;
+  return config.sources?.length === 1 && !config.subjects?.length ? minBigint(state.lastSeq, bound) : 0n;
 }
 
 /**
