@@ -58,7 +58,7 @@ describe('the message and deletion commands @quick', () => {
     await expectSequences([6, 5], 'showOlderMessages');
   };
 
-  it('page through the messages of a live stream, and of its safety backup after the stream is deleted', async () => {
+  it('page through the messages of a live stream, and of its safety backup after the stream is deleted @full', async () => {
     await assertMessagePaging({ context });
     const { savedIn: source } = await remove('deleteStream', { streams: stream });
     await assert.rejects(readStreamState(), /not found/);

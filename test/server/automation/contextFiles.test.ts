@@ -58,7 +58,7 @@ describe('the path of a context file', () => {
     ['etc', 'etc/'],
     ['nats/context', '*'],
   ] as const)
-    it(`fails alone if its name has a backslash, with --context ${value} @quick`, async function () {
+    it(`fails alone if its name has a backslash, with --context ${value}`, async function () {
       if (process.platform === 'win32') this.skip();
       writeContextFiles(folder(), { prod: { url: server.url } });
       writeContext(`${place}/eu\\west.json`);

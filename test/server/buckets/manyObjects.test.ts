@@ -46,7 +46,7 @@ describe('a restore of many objects', () => {
     await putAll('newer');
   }
 
-  it('can be undone with the values that it has saved @quick', async () => {
+  it('can be undone with the values that it has saved', async () => {
     await overwriteAfterBackup(await link.startServer(), 4000);
     const { result } = await runWithJson<EntryRestoreResult>(0, ...restore());
     assert.deepEqual(await readVersions(), ['saved']);

@@ -26,6 +26,7 @@ import { findTestedPatchVersion, natsServerVersions } from '../../support/server
 import { readStream } from '../../support/streams/sampleStreams';
 import { useLocation } from './fixtureCopy';
 import { tierOfRelease } from './releaseTier';
+import { tierOfRelease } from './releaseTier';
 
 describe('among the incidents of a release,', () => {
   useSpareThread();
@@ -38,7 +39,7 @@ function describeIncidents({ folder, record }: Fixture): void {
   const version = findTestedPatchVersion(serverVersion);
 
   if (loss !== undefined) {
-    describe(`an open data loss recorded by ${commit} @quick`, () => {
+    describe(`an open data loss recorded by ${commit} ${tierOfRelease(commit)}`, () => {
       const { pathOf, readStatus, listKeptSets } = useLocation(folder, loss);
       const [, beforeReset, afterReset, beforeDeletion, , beforePurge, , newest] = loss.sets;
       const readFindings = async () => {
@@ -94,7 +95,7 @@ function describeIncidents({ folder, record }: Fixture): void {
   }
 
   if (repair !== undefined) {
-    describe(`a data loss that ${commit} repaired @quick`, () => {
+    describe(`a data loss that ${commit} repaired ${tierOfRelease(commit)}`, () => {
       const { pathOf, readStatus, listKeptSets } = useLocation(folder, repair);
 
       it('is closed by the record of its merge', async () => {
@@ -110,7 +111,7 @@ function describeIncidents({ folder, record }: Fixture): void {
   }
 
   if (rewind !== undefined) {
-    describe(`a rewind that ${commit} repaired before any backup saw it @quick`, () => {
+    describe(`a rewind that ${commit} repaired before any backup saw it ${tierOfRelease(commit)}`, () => {
       const { pathOf } = useLocation(folder, rewind);
       const reason = 'it was rewound, and sequence 5 is now a different message';
 
@@ -141,7 +142,7 @@ function describeIncidents({ folder, record }: Fixture): void {
   }
 
   if (interruptedRepair !== undefined) {
-    describe(`the losses that ${commit} recorded before a repair was interrupted @quick`, () => {
+    describe(`the losses that ${commit} recorded before a repair was interrupted ${tierOfRelease(commit)}`, () => {
       const { pathOf, readStatus } = useLocation(folder, interruptedRepair);
 
       it('are reported as open by status', async () => {
@@ -167,7 +168,7 @@ function describeIncidents({ folder, record }: Fixture): void {
   }
 
   if (interruptedLateRepair !== undefined) {
-    describe(`a loss from before the last backup that ${commit} recorded before a repair was interrupted @quick`, () => {
+    describe(`a loss from before the last backup that ${commit} recorded before a repair was interrupted ${tierOfRelease(commit)}`, () => {
       const { readStatus, listKeptSets } = useLocation(folder, interruptedLateRepair);
 
       // The backup has reported the reset of ORDERS, which would also keep the set.
@@ -181,7 +182,7 @@ function describeIncidents({ folder, record }: Fixture): void {
   }
 
   if (precaution !== undefined) {
-    describe(`a precaution in a manifest of ${commit} @quick`, () => {
+    describe(`a precaution in a manifest of ${commit} ${tierOfRelease(commit)}`, () => {
       const { pathOf, readStatus, listKeptSets } = useLocation(folder, precaution);
       // The catalog has the record of the repair that caused the precaution.
       beforeEach(() => rmSync(pathOf('.catalog'), { recursive: true }));
@@ -198,7 +199,7 @@ function describeIncidents({ folder, record }: Fixture): void {
   }
 
   if (shortLeader !== undefined) {
-    describe(`a short leader in a manifest of ${commit} @quick`, () => {
+    describe(`a short leader in a manifest of ${commit} ${tierOfRelease(commit)}`, () => {
       const { pathOf, readStatus } = useLocation(folder, shortLeader);
 
       it('keeps the earlier set from being pruned', async () => {

@@ -1,7 +1,7 @@
 import { releaseCommits } from '../../releases/releaseArchives';
 
 /**
- * Returns the tag of a test that starts a server for a fixture. The quick tier runs it only for the oldest and the
+ * Returns the tag of a slow test of a fixture. The quick tier runs it only for the oldest and the
  * newest release, so that its duration does not grow with each release.
  */
 export function tierOfRelease(commit: string): '@quick' | '@full' {

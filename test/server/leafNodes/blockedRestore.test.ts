@@ -61,7 +61,7 @@ eachServerTiered('a connection that cannot restore', (server) => {
     assert.match((await tool.run(1, 'restore', '--yes', ...targetOf(url))).out, denial);
   });
 
-  it('names withheld chunks, and is rolled back over a direct connection @quick', async () => {
+  it('names withheld chunks, and is rolled back over a direct connection', async () => {
     const { hub, settings } = await startLeaf('$JS.SNAPSHOT.RESTORE.>');
     const safetyFolder = tool.folder('sets');
     // The failure of an archive's last chunk would make the tool wait for the server to finish the restore.

@@ -258,7 +258,7 @@ eachCluster('an interest stream whose consumer awaits more messages than its lea
     await apply({ max_msgs: 1 }, '--backup-first');
   });
 
-  it('shows no sign in a single reading, if a reading fails, or if new messages explain the backlog', async () => {
+  it('shows no sign in a single reading, if a reading fails, or if new messages explain the backlog @full', async () => {
     const { url } = cluster();
     await createSplitQueue(url, 'HEALTHY');
     const assertNoSign = async ({ url: through }: Relay) => {
@@ -303,7 +303,7 @@ eachCluster('an interest stream whose consumer awaits more messages than its lea
     assert.equal((await backUp((await startRelay()).url, 'EXPIRING')).streams[0]?.shortLeader, undefined);
   });
 
-  it('shows the sign with message TTLs only while no message is removed', async () => {
+  it('shows the sign with message TTLs only while no message is removed @full', async () => {
     const { url } = cluster();
     await createSplitQueue(url, 'TTL', backlogs.real, { allow_msg_ttl: true, max_msgs: backlogs.real });
     assert.ok((await backUp((await startRelay()).url, 'TTL')).streams[0]?.shortLeader);

@@ -10,7 +10,6 @@ import { streamIncidents } from '../../support/incidents/streamIncidents';
 import { natsServerVersions } from '../../support/servers/tools';
 import { useS3Server } from '../../support/storage/s3Server';
 
-// The title of an incident can end with @quick. The runner selects this file by that tag in its source.
 const incidents = [...serverIncidents, ...streamIncidents, ...applicationIncidents, ...bucketIncidents];
 
 describe('the printed commands, with backups in a folder,', () => {

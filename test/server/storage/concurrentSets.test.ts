@@ -93,7 +93,7 @@ describe('the concurrent requests for the sets of a chain in a bucket', () => {
   }
 
   describe('in a copy', () => {
-    it('overlap, but list each parent before its increment @quick', async () => {
+    it('overlap, but list each parent before its increment', async () => {
       const events: string[] = [];
       const hold = holdUntilConcurrent(9, ({ method, key }) => method === 'PUT' && key.endsWith('.s2'));
       const record = recordManifests('PUT', events);

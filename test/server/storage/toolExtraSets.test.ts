@@ -68,7 +68,7 @@ describe('copy latest to a bucket that already has its sets @quick', () => {
         assert.equal(code, 3, out);
       });
 
-      it('is incomplete if it copies from that bucket, in which the manifest of an extra set is archived', async () => {
+      it('is incomplete if it copies from that bucket, in which the manifest of an extra set is archived @full', async () => {
         const { archive, hook } = createArchiveRules();
         archive(extra);
         const target = tool.folder(`thawed${flags.length}`);

@@ -14,7 +14,7 @@ const servers = [1, 3].flatMap((replicas) =>
 const seeds = Array.from({ length: 100 }, (_, index) => index);
 /** The first seeds cover each operation once on each kind of server. */
 const fullTierSeedCount = servers.length * twinOperations.length;
-const quickSeeds = [1, 5, 12];
+const quickSeeds = [5];
 
 for (const [index, { version, replicas }] of servers.entries()) {
   describe(`a stream on ${describeServers(version, replicas)}`, () => {

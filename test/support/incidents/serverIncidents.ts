@@ -71,7 +71,7 @@ export const serverIncidents: Incident[] = [
     pending: 25,
   },
   {
-    title: 'a wipe after which the application published again @quick',
+    title: 'a wipe after which the application published again',
     async arrange(site) {
       await site.backUp();
       await site.wipe();

@@ -70,7 +70,7 @@ describe('unpacking a tar file', () => {
     });
   }
 
-  it('rejects more symbolic links than it keeps in memory', async () => {
+  it('rejects more symbolic links than it keeps in memory @full', async () => {
     const link = buildEntry({ path: 'a', type: 'SymbolicLink', linkpath: 'b' });
     await assert.rejects(unpack(Buffer.alloc(link.length * 50_001, link)), {
       code: 'limitExceeded',

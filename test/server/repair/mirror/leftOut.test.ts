@@ -158,7 +158,7 @@ describe(`a mirror that a repair leaves out, on nats-server ${newestVersion}`, (
       assert.deepEqual(await site.payloads(), [...saved, ...gap.slice(20), ...kept]);
     });
 
-  it('is merged only on request if a replace has discarded its messages @quick', async () => {
+  it('is merged only on request if a replace has discarded its messages', async () => {
     await site.createGap();
     await site.run(0, 'restore', '--stream', 'ORDERS', '--existing', 'replace');
     await site.purge();

@@ -283,7 +283,7 @@ describe('restoring a stream whose files the server may have skipped at startup'
     assert.equal((await readInfo()).state.messages, 50);
   });
 
-  it('names the folder to move if its empty key file crashes an encrypted server @quick', async () => {
+  it('names the folder to move if its empty key file crashes an encrypted server', async () => {
     await start({ version: newestVersion, encryption: { key: 'the key of the store', cipher: 'aes' } });
     await backUpAndContinue();
     const folder = streamFolderOf(server.storeDirectory, 'ORDERS');

@@ -13,7 +13,7 @@ describe('JSON with 64-bit integers', () => {
 
   // Spaces make the text longer than a slice wherever they are inserted, which may be inside a token.
   const edit = { at: fc.nat(60), removed: fc.nat(1), added: fc.constantFrom('', '', ...',:"[]{}\\') };
-  it('is accepted or rejected in slices as it is in one piece', () =>
+  it('is accepted or rejected in slices as it is in one piece @full', () =>
     assertProperty(
       { value: jsonValue, spacesAt: fc.nat(60), ...edit },
       async ({ value, spacesAt, at, removed, added }) => {
