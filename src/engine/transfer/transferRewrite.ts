@@ -115,6 +115,7 @@ export async function transferRewrite(
     copy,
     state,
     endsInGap: lastKept === undefined && (last.seq > end.seq || (dropped > 0 && lastDroppedSeq === end.seq)),
+    ...(last.seq > end.seq && { skipsAfter: end.seq }),
     dropped,
     ...(firstDroppedSeq !== undefined && { firstDroppedSeq }),
     ...(batchStart !== undefined && { batchStart }),

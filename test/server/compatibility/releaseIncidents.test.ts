@@ -26,7 +26,6 @@ import { findTestedPatchVersion, natsServerVersions } from '../../support/server
 import { readStream } from '../../support/streams/sampleStreams';
 import { useLocation } from './fixtureCopy';
 import { tierOfRelease } from './releaseTier';
-import { tierOfRelease } from './releaseTier';
 
 describe('among the incidents of a release,', () => {
   useSpareThread();

@@ -74,6 +74,27 @@ describe(`a replicated mirror of a stream that skips sequences on nats-server ${
     });
   });
 
+  it('does not skip the many messages that a repair takes from another mirror', async () => {
+    const count = 510_000;
+    await createOrigin();
+    await tool.backUp(cluster.url);
+    await deleteStream(cluster.url, 'COPY');
+    await create({ name: 'SPARE', mirror: { name: 'ORDERS' } });
+    await withClient(cluster.url, async (nc) => {
+      for (let sent = 10; sent < count; sent++)
+        if (sent % 1000 === 999) await nc.jetstream().publish('ORDERS');
+        else nc.publish('ORDERS');
+    });
+    await eventually(async () => assert.equal((await readState('SPARE')).messages, count));
+    await deleteStream(cluster.url, 'ORDERS');
+
+    await tool.run(0, 'repair', ...tool.restoreArguments(cluster.url).slice(1));
+
+    await eventually(async () => assert.ok((await readState('COPY')).last_seq > 1000));
+    const { messages, last_seq: end } = await readState('COPY');
+    assert.equal(messages, end);
+  });
+
   describe('that is replaced after its origin has reached a far sequence', () => {
     /** Saves the mirror with 10 messages and the origin with 20, and lets both reach a far sequence. */
     async function backUpAndContinue(mirrorFields?: object): Promise<void> {
@@ -101,18 +122,14 @@ describe(`a replicated mirror of a stream that skips sequences on nats-server ${
       assert.deepEqual(await readFollower(cluster.url, 'COPY', '21'), range(1, 21).map(String));
     });
 
-    it('continues at the first message of the existing origin if it is replaced alone', async () => {
+    it('is refused if it is replaced alone, and catches up with one replica', async () => {
       await backUpAndContinue();
-      const { result } = await tool.restore(
-        cluster.url,
-        '--existing',
-        'replace',
-        '--stream',
-        'COPY',
-        '--confirm',
-        'COPY',
+      const alone = ['--existing', 'replace', '--stream', 'COPY'];
+      assert.match(
+        await restore(1, ...alone),
+        /ORDERS has no message for 599,989 later sequences\. Restore it with one replica/,
       );
-      assert.equal(result.streams[0]?.expected.lastSeq, String(far - 1));
+      await restore(0, ...alone, '--replicas', '1');
       assert.deepEqual(await readFollower(cluster.url, 'COPY', '0'), [...range(1, 10), 0].map(String));
     });
 
@@ -134,7 +151,9 @@ describe(`a replicated mirror of a stream that skips sequences on nats-server ${
     });
 
     it('is left unchanged if the plan refuses the origin', async () => {
-      await backUpAndContinue();
+      await createOrigin();
+      await tool.backUp(cluster.url);
+      await recreateFar();
       await withClient(cluster.url, (_, jsm) => jsm.streams.update('ORDERS', { subjects: ['moved'] }));
       await create({ name: 'TAKEN', subjects: ['ORDERS'] });
       assert.match(await restore(1, '--existing', 'replace'), /only together with its origin ORDERS/);

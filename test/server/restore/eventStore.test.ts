@@ -21,6 +21,9 @@ eachServerTiered('an event store', (server) => {
   const run = async (command: string, ...args: string[]) =>
     (await tool.run(0, command, ...tool.restoreArguments(url(), ...args).slice(1))).out;
 
+  const consumeAll = (count: number) =>
+    Promise.all(['projection', 'volatile'].map((name) => consume(url(), 'ORDERS', name, count)));
+
   /** Each operation leaves the first 20 of 30 messages. */
   const operations: Record<string, (...args: string[]) => Promise<string>> = {
     'a replace': (...args) => run('restore', '--stream', 'ORDERS', '--existing', 'replace', ...args),
@@ -37,10 +40,12 @@ eachServerTiered('an event store', (server) => {
   beforeEach(async () => {
     await createNumberedStream(url(), 'ORDERS', 20);
     await createConsumer(url(), 'ORDERS', 'projection');
-    await consume(url(), 'ORDERS', 'projection', 20);
+    // A snapshot before 2.15 omits this one.
+    await createConsumer(url(), 'ORDERS', 'volatile', { mem_storage: true });
+    await consumeAll(20);
     await tool.backUp(url());
     await publishNumbered(url(), 'ORDERS', 10);
-    await consume(url(), 'ORDERS', 'projection', 10);
+    await consumeAll(10);
   });
   afterEach(() =>
     withClient(url(), async (_, jsm) => {
@@ -50,17 +55,17 @@ eachServerTiered('an event store', (server) => {
 
   for (const [title, operate] of Object.entries(operations)) {
     it(`is warned about in the plan of ${title}, with both ways out`, async () => {
-      assert.match(await operate(), /Sequence 30 has no message.*10071.*Publish one.*--next-sequence backup/);
+      assert.match(await operate(), /Sequence 30 has no message.*10071.*Publish a message.*--next-sequence backup/);
       await assert.rejects(appendAfter(20), /wrong last sequence: 30/);
     });
 
-    it(`can append after ${title} with the next sequence "backup", and its consumer and backups continue`, async () => {
+    it(`can append after ${title} with the next sequence "backup", and its consumers and backups continue @versions`, async () => {
       const output = await operate(...reuse);
       assert.match(output, /uses sequences 21 to 30 again/);
       assert.doesNotMatch(output, /has no message|are not reused/);
       await appendAfter(20);
       await publishNumbered(url(), 'ORDERS', 14);
-      assert.deepEqual((await consume(url(), 'ORDERS', 'projection', 15)).slice(-15), range(21, 35));
+      assert.deepEqual(await consumeAll(15), [range(21, 35), range(21, 35)]);
       await tool.assertNoAlarm(url());
       await withClient(url(), (_, jsm) => jsm.streams.delete('ORDERS'));
       await run('restore');
@@ -68,6 +73,15 @@ eachServerTiered('an event store', (server) => {
       assert.deepEqual([state.messages, state.last_seq], [35, 35]);
     });
   }
+
+  it('keeps its end after a cut if a mirror is restored from another backup', async () => {
+    await withClient(url(), (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' } }));
+    await readFollower(url(), 'COPY', 'message 30');
+    for (const name of ['COPY', 'ORDERS']) await tool.backUp(url(), '--stream', name);
+    for (const name of ['COPY', 'ORDERS']) await withClient(url(), (_, jsm) => jsm.streams.delete(name));
+    await run('restore', '--until', '20', ...reuse);
+    assert.equal(await readEnd(), 30);
+  });
 
   it('keeps its end after a rollback if a mirror has passed the last message @quick', async () => {
     await withClient(url(), (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' } }));

@@ -1,5 +1,5 @@
 import { relative, sep } from 'node:path';
-import { isWithin, parentOf } from '../../storage/address';
+import { isWithin, joinPath, parentOf } from '../../storage/address';
 import type { CollectedConfigurations } from '../configuration/configurationSource';
 import { configFolder } from '../layout/layout';
 
@@ -16,13 +16,16 @@ export function selectOwnFiles(
 ): CollectedConfigurations | undefined {
   const locations = [...new Set(storedSets.map(locationOfSet))];
   const { sets = [] } = collected;
-  const { found, problems, archives } = omitFiles(collected, sets, locations);
+  const mayBeExport = (file: string) =>
+    locations.some((location) => isWithin(file, location) && relative(location, file).split(sep)[1] === configFolder);
+  const { found, problems, archives } = omitFiles(collected, (file) => mayBeExport(file) || isWithinAny(file, sets));
   if (found.length + problems.length + archives.length === 0) return undefined;
   const renamedSets = sets.filter((set) => locations.includes(locationOfSet(set)));
-  // If the root itself is a location, its `config` folders can be the user's.
-  const locationsBelow = locations.filter((location) => location !== root);
+  // A `config` folder can be the user's if it is not next to a set, or if the root itself is the location.
+  const contexts = new Set(storedSets.flatMap((set) => (locationOfSet(set) === root ? [] : parentOf(set))));
+  const omitted = [...renamedSets, ...[...contexts].map((context) => joinPath(context, configFolder))];
   return {
-    ...omitFiles(collected, renamedSets, locationsBelow),
+    ...omitFiles(collected, (file) => isWithinAny(file, omitted)),
     sets: sets.filter((set) => !renamedSets.includes(set)),
   };
 }
@@ -31,19 +34,15 @@ function locationOfSet(set: string): string {
   return parentOf(parentOf(set));
 }
 
-/** Omits the files of these sets, and those in the `config` folder of each context in these locations. */
-function omitFiles(
-  collected: CollectedConfigurations,
-  sets: readonly string[],
-  locations: readonly string[],
-): CollectedConfigurations {
-  const isKept = (file: string) =>
-    !sets.some((set) => isWithin(file, set)) &&
-    !locations.some((location) => isWithin(file, location) && relative(location, file).split(sep)[1] === configFolder);
+function isWithinAny(file: string, folders: readonly string[]): boolean {
+  return folders.some((folder) => isWithin(file, folder));
+}
+
+function omitFiles(collected: CollectedConfigurations, isOmitted: (file: string) => boolean): CollectedConfigurations {
   return {
     ...collected,
-    found: collected.found.filter(({ file }) => isKept(file)),
-    problems: collected.problems.filter(({ file }) => isKept(file)),
-    archives: collected.archives.filter(({ path }) => isKept(path)),
+    found: collected.found.filter(({ file }) => !isOmitted(file)),
+    problems: collected.problems.filter(({ file }) => !isOmitted(file)),
+    archives: collected.archives.filter(({ path }) => !isOmitted(path)),
   };
 }

@@ -157,3 +157,13 @@ export function hasWrongReplicas(consumer: JsonObject, stream: JsonObject): bool
   const mustMatchStream = stream['retention'] === 'interest' || stream['retention'] === 'workqueue';
   return replicas > streamReplicas || (mustMatchStream && replicas > 0 && replicas < streamReplicas);
 }
+
+/** Returns a consumer whose position is not after a sequence. */
+export function limitPosition(consumer: ConsumerSnapshot, lastSeq: bigint): ConsumerSnapshot {
+  const { position } = consumer;
+  const limit = (pair: SequencePair) => ({ ...pair, stream: minBigint(pair.stream, lastSeq) });
+  return {
+    ...consumer,
+    position: { ...position, delivered: limit(position.delivered), ackFloor: limit(position.ackFloor) },
+  };
+}

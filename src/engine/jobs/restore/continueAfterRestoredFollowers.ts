@@ -4,7 +4,7 @@ import { findSequenceOwner, listArchivedPositions } from './plan/effects/followe
 import { canContinueAfterFollowers } from './plan/effects/restoredReaders';
 import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 import { continueSequences } from './replace/continueSequences';
-import { offerBackupSequences } from './rewrite/nextSequence';
+import { autoNextSequence, offerBackupSequences } from './rewrite/nextSequence';
 
 /**
  * Returns a plan in which each origin continues after the backups of its followers, which are rarely from the same instant. Only
@@ -27,11 +27,14 @@ export async function continueAfterRestoredFollowers(plan: RestorePlan, ctx: Ope
     const ahead = canContinueAfterFollowers(planned) ? furthest.get(planned.name) : undefined;
     const continued =
       ahead &&
-      (await continueSequences(plan, { ...planned, followerAhead: ahead.follower }, ahead.seq, ctx).catch(
-        (error: unknown) => {
-          throw offerBackupSequences(error, ahead.seq);
-        },
-      ));
+      (await continueSequences(
+        plan,
+        { nextSequence: autoNextSequence, ...planned, followerAhead: ahead.follower },
+        ahead.seq,
+        ctx,
+      ).catch((error: unknown) => {
+        throw offerBackupSequences(error, ahead.seq);
+      }));
     streams.push(continued ?? planned);
   }
   return { ...plan, streams };

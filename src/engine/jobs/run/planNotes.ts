@@ -33,7 +33,7 @@ export const noteSummaries = {
 } as const;
 
 export function describeEmptyEndRemedies(): string {
-  return `Publish one afterward, or ${isCommandLine() ? 'use --next-sequence backup' : 'choose the next sequence "backup"'}.`;
+  return `Publish a message afterward, or ${isCommandLine() ? 'use --next-sequence backup' : 'choose the next sequence "backup"'}.`;
 }
 
 export type NoteKind = keyof typeof noteSummaries;

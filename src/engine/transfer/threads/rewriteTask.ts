@@ -76,6 +76,8 @@ export interface RewriteTaskResult {
   state: JsonObject;
   /** Whether the changes have left the last sequence without a message. */
   endsInGap: boolean;
+  /** The sequence after which `lastSeq` skips, including a mirror's messages. Absent if it skips none. */
+  skipsAfter?: bigint;
   /** Number of messages that the filter dropped. */
   dropped: number;
   /** Lowest sequence that the filter dropped. Absent if it dropped nothing. */

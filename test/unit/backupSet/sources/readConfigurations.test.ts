@@ -347,7 +347,7 @@ describe('readConfigurations', () => {
       await addLocation('backups');
       write('repo/own.json', streamConfig('OWN'));
       write('repo/backups/prod/stray.json', streamConfig('STRAY'));
-      write('repo/team/prod/config/stream_TEAM.json', streamConfig('TEAM'));
+      write('repo/backups/team/config/stream_TEAM.json', streamConfig('TEAM'));
       assert.deepEqual(listConfigurations(await readRepository()), ['plain OWN', 'plain STRAY', 'plain TEAM']);
     });
 

@@ -6,9 +6,8 @@ import type { SourceStream } from '../../../backupSet/read/source';
 import { withOverrides } from '../../../config/fields/overrides';
 import { BackupError } from '../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../model';
-import { bigintOf } from '../../../nats/api/replies';
+import { bigintOf, textOf } from '../../../nats/api/replies';
 import type { ServerRules } from '../../../nats/api/serverRules';
-import type { MergedArchive } from '../../../transfer/threads/mergedArchive';
 import type { ArchiveChanges } from '../../../transfer/threads/rewriteTask';
 import { maxBigint } from '../../../util/bigintBounds';
 import { groupDigits } from '../../../util/text/format';
@@ -16,7 +15,7 @@ import { optionName } from '../../../util/userTerms';
 import { resolveNextSequence } from '../rewrite/nextSequence';
 import { findSequenceOwner } from './effects/followerEnds';
 import { toMergedArchive } from './merge/writeMergedArchive';
-import { uploadsOf, type PlannedStream, type RestoreRequest } from './restorePlan';
+import { uploadsOf, type PlannedStream, type PlannedUpload, type RestoreRequest } from './restorePlan';
 import type { SourceVerification, VerifiedSource } from './verifySources';
 
 /** Maximum number of sequences that such a mirror is left to pass. */
@@ -58,7 +57,6 @@ export function findStallingOrigins(
 interface MirrorRaise {
   rules: ServerRules;
   request: RestoreRequest;
-  listed: readonly StreamInfo[];
   restoredNameOf: (source: SourceStream) => string;
   /** Returns whether a stream exists, and is not replaced. */
   isKept: (stream: string) => boolean;
@@ -66,22 +64,12 @@ interface MirrorRaise {
   rewrite: (stream: string, changes: ArchiveChanges) => Promise<SourceVerification>;
 }
 
-/** The sequences without a message that a mirror finds in its origin. */
-interface OriginGap {
-  after: bigint;
-  lastSeq: bigint;
-  /** The archive with the messages before them. Absent if the origin has none. */
-  archive?: MergedArchive;
-}
-
-/** Raises the end of each restored mirror that would stall. It first gets the earlier messages that it had not copied at its backup. */
+/** Gives each restored mirror that would stall the end of its origin, and first the messages that it had not copied at its backup. */
 export async function raiseMirrorEnds(
   verified: readonly SourceVerification[],
-  { rules, request, listed, restoredNameOf, isKept, rewrite }: MirrorRaise,
+  { rules, request, restoredNameOf, isKept, rewrite }: MirrorRaise,
 ): Promise<SourceVerification[]> {
-  if (request.nextSequence === 'backup') return [...verified];
-  const live = new Map(listed.map((each) => [each.config.name, each]));
-  const restored = new Map<string, RestoredArchive>([
+  const restored = new Map<string, Pick<VerifiedSource, 'source' | 'rewritten'>>([
     ...uploadsOf(request.plannedEarlier ?? []).map((upload) => [upload.config.name, upload] as const),
     ...verified.flatMap((each) => ('error' in each ? [] : [[restoredNameOf(each.source), each] as const])),
   ]);
@@ -89,43 +77,53 @@ export async function raiseMirrorEnds(
     const name = restoredNameOf(mirror.source);
     const config = withOverrides(mirror.source.config, request.overrides);
     const origin = findSequenceOwner(name, (each) => restored.get(each)?.source.config);
-    if (!isSlowMirror(rules, config) || isKept(name) || origin === name) return mirror;
+    const { source, rewritten } = restored.get(origin) ?? {};
+    if (!isSlowMirror(rules, config) || isKept(name) || !source || rewritten?.skipsAfter === undefined) return mirror;
+    const { skipsAfter, path, copy } = rewritten;
     const end = mirror.found.summary.lastSeq;
-    const gap = findOriginGap(isKept(origin) ? undefined : restored.get(origin), live.get(origin), end);
-    const skipped = gap === undefined ? 0n : gap.lastSeq - maxBigint(end, gap.after);
-    if (gap === undefined || skipped <= maxMirrorGap) return mirror;
+    const gap = copy.summary.lastSeq - maxBigint(end, skipsAfter);
+    if (gap <= maxMirrorGap) return mirror;
     const remedy = `Restore ${name} with one replica and scale it up once it has copied a new message, or set ${optionName('nextSequence')} to backup.`;
-    const refusal = { name: mirror.source.name, error: stallError(origin, name, skipped, remedy) };
-    const missed = end < gap.after ? gap.archive : undefined;
+    const refusal = { name: mirror.source.name, error: stallError(origin, name, gap, remedy) };
+    const isBehind = end < skipsAfter;
     const isSelective = config['subject_transform'] || selectingFields.some((field) => config.mirror?.[field]);
-    if (config.mirror?.['name'] !== origin || (missed && isSelective)) return refusal;
-    const tail = missed && { mirror: { ...missed, needsProof: false, isOrigin: true as const } };
-    const raised = await rewrite(mirror.source.name, { lastSeq: gap.lastSeq, ...tail });
+    if (config.mirror?.['name'] !== origin || (isBehind && isSelective)) return refusal;
+    const archive = toMergedArchive({ ...source, isIncrement: false, archivePath: path, sha256: copy.sha256 });
+    const tail = isBehind && { mirror: { ...archive, needsProof: false, isOrigin: true as const } };
+    const raised = await rewrite(mirror.source.name, { lastSeq: copy.summary.lastSeq, ...tail });
     if ('error' in raised || raised.rewritten === undefined) return raised;
     // The report would describe the origin as a mirror.
-    const { mirror: report, ...copy } = raised.rewritten;
-    return report?.doubt === undefined ? { ...raised, rewritten: copy } : refusal;
+    const { mirror: report, ...filled } = raised.rewritten;
+    return report?.doubt === undefined ? { ...raised, rewritten: filled } : refusal;
   };
   const results: SourceVerification[] = [];
   for (const each of verified) results.push('error' in each ? each : await raise(each));
   return results;
 }
 
-type RestoredArchive = Pick<VerifiedSource, 'source' | 'rewritten'>;
-
-/** Returns the sequences that a restored origin skips, or else those that the existing one has removed. An empty mirror starts after the latter. */
-function findOriginGap(
-  restored: RestoredArchive | undefined,
-  live: StreamInfo | undefined,
-  mirrorEnd: bigint,
-): OriginGap | undefined {
-  if (restored === undefined)
-    return live && mirrorEnd > 0n ? { after: 0n, lastSeq: live.state.firstSeq - 1n } : undefined;
-  const { source, rewritten } = restored;
-  if (rewritten?.changes.lastSeq === undefined) return undefined;
-  const { path, original, copy } = rewritten;
-  const archive = toMergedArchive({ ...source, isIncrement: false, archivePath: path, sha256: copy.sha256 });
-  return { after: original.lastSeq, lastSeq: copy.summary.lastSeq, archive };
+/**
+ * Returns an error if a restored mirror would stall on the gaps of an origin that the run leaves as it is.
+ *
+ * @param kept The existing streams that this plan does not replace.
+ */
+export function checkExistingOrigin(
+  rules: ServerRules,
+  { nextSequence, followsDeletion, plannedEarlier = [] }: RestoreRequest,
+  { config, summary: { lastSeq } }: PlannedUpload,
+  kept: ReadonlyMap<string, StreamInfo>,
+): BackupError | undefined {
+  if (!isSlowMirror(rules, config) || nextSequence === 'backup' || followsDeletion || config.mirror?.['external'])
+    return undefined;
+  const origin = textOf(config.mirror?.['name']);
+  const { state } = kept.get(origin) ?? {};
+  if (state === undefined || uploadsOf(plannedEarlier).some((each) => each.config.name === origin)) return undefined;
+  // An empty mirror starts at the first message.
+  const gap = state.lastSeq - (lastSeq > 0n ? lastSeq : state.firstSeq) - BigInt(state.messages);
+  if (gap <= maxMirrorGap) return undefined;
+  const text =
+    `Mirror ${config.name} would stall before nats-server 2.15, because its origin ${origin} has no message for ${groupDigits(Number(gap))} later sequences. ` +
+    'Restore it with one replica, and scale it up once it has caught up.';
+  return new BackupError('notSupported', text, { option: 'replicas' });
 }
 
 /** Returns an error if a mirror has the end of an origin that was not restored. It would never copy that origin's other messages. */

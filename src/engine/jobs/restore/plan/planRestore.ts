@@ -46,7 +46,7 @@ import { planWithMirrors } from './merge/planWithMirrors';
 import { scheduleMergePlans } from './merge/scheduleMergePlans';
 import { withFollowerPositions } from './merge/withFollowerPositions';
 import { warnOfForgottenMessageIds } from './messageIds';
-import { checkRaisedMirror, findStallingOrigins, raiseMirrorEnds } from './mirrorGaps';
+import { checkExistingOrigin, checkRaisedMirror, findStallingOrigins, raiseMirrorEnds } from './mirrorGaps';
 import { resolveNewNames } from './newNames';
 import { checkEarlierUpload, checkSkippedStream } from './partialStreams';
 import { listRepeatedRestores, planClosedSwaps, withoutClosedUploads } from './planClosedSwap';
@@ -168,6 +168,7 @@ async function createPlan(
     const { going, staying } = partitionReplacedStreams(toReplace, listing.streams);
     const replaced = new Map(going.map((live) => [live.config.name, live]));
     const listed = new Set(staying.map(({ config }) => config.name));
+    const kept = new Map(staying.map((live) => [live.config.name, live]));
     const updates = request.existing === 'update' ? chosen.filter(({ name }) => listed.has(name)) : [];
     const update = updates.length === 0 ? undefined : await planUpdates(request, updates, ctx);
     const toVerify = chosen.filter((source) => !updates.includes(source) && !merges.names.has(source.name));
@@ -200,7 +201,6 @@ async function createPlan(
     const verified = await raiseMirrorEnds(await verify(toVerify, findChanges), {
       rules: api.rules,
       request,
-      listed: listing.streams,
       restoredNameOf,
       isKept: (name) => listed.has(name),
       rewrite: async (stream, changes) => {
@@ -233,14 +233,14 @@ async function createPlan(
       [...merges.archives.map((each) => prepareMergedUpload(each, server)), ...uploads],
       server,
     ).map((each) => {
-      const error = listed.has(each.name) ? undefined : stalling.get(each.name);
+      if (listed.has(each.name) || 'error' in each) return raiseConsumerLimit(each, server);
+      const error = stalling.get(each.name) ?? checkExistingOrigin(api.rules, request, each.upload, kept);
       return error ? { name: each.name, error } : raiseConsumerLimit(each, server);
     });
     const validations =
       request.askServer === false
         ? server.validations
         : await validateNewStreamsOnServer(api, preparedStreams, server, ctx.signal);
-    const kept = new Map(staying.map((live) => [live.config.name, live]));
     const accepted = await planStreams(preparedStreams, request, { ...server, validations }, { kept, replaced });
     const advised = await withOmittedEntries(accepted, request, ctx.signal);
     const checked = await planServerSpace(api, advised, request, listing.streams, ctx.signal);

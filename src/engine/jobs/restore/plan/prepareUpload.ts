@@ -112,6 +112,10 @@ function describeNextSequence(
     return [
       `Mirror ${config.name} does not continue at sequence ${nextSequence.seq}, because its sequences belong to its origin.`,
     ];
+  if (config.mirror !== undefined && rewritten?.skipsAfter !== undefined)
+    return [
+      `The mirror gets the messages that it had not copied at its backup, and skips sequences ${rewritten.skipsAfter + 1n} to ${summary.lastSeq}, as its origin does.`,
+    ];
   // The warnings about a filter that drops messages state the next sequence.
   if (rewritten?.changes.lastSeq === undefined || rewritten.dropped > 0) return [];
   const caveat = isExact ? '' : ', or later if more messages arrive first';

@@ -3,6 +3,7 @@ import { redefineConsumers } from '../../../archive/merge/redefineConsumers';
 import type { DownloadedArchive } from '../../../backupSet/location/s3/downloadArchive';
 import type { SourceStream } from '../../../backupSet/read/source';
 import { VerificationLog } from '../../../catalog/logs/verificationLog';
+import { limitPosition } from '../../../config/fields/consumerSettings';
 import { withOverrides } from '../../../config/fields/overrides';
 import { BackupError, isCancelled, isDamageCode, toBackupError } from '../../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../../model';
@@ -165,7 +166,7 @@ function toRewrittenSource(source: SourceStream, archive: RewrittenArchive, sent
     original.missingConsumers,
     archive.changes.consumers ?? [],
     sent.retention,
-  );
+  ).map((each) => (archive.changes.endsAtLastMessage ? limitPosition(each, archive.copy.summary.lastSeq) : each));
   return { source: { ...original, state: archive.state, missingConsumers }, found: archive.copy, rewritten };
 }
 

@@ -31,7 +31,7 @@ export function withEmptyEndNote(
   const isAvoidable = merge ? canEndEarlier : dropped === 0 || (canEndEarlier && changes.filter?.until !== undefined);
   const effect = `Sequence ${summary.lastSeq} has no message, so a replay to the end waits, and an append after the last message gets error 10071.`;
   const reason = followed.has(config.name) ? ' The stream keeps that sequence, because it has followers.' : '';
-  const unavoidable = `${effect}${reason} The next message ends that.`;
+  const unavoidable = `${effect}${reason} To unblock both, publish a message afterward.`;
   const note: PlanWarning =
     nextSequence === 'backup'
       ? unavoidable

@@ -27,7 +27,9 @@ export function describeFilterEffects(upload: PlannedUpload): string[] {
     ...describeSplitObjects(upload, filter),
     ...describeOriginEffects(config),
     ...(rewritten.changes.endsAtLastMessage && !rewritten.endsInGap
-      ? [`New messages start at sequence ${summary.lastSeq + 1n}. Consumers that had passed it continue there.`]
+      ? [
+          `New messages start at sequence ${summary.lastSeq + 1n}, or after a follower that is restored too. Consumers that had passed it continue there.`,
+        ]
       : [
           `The sequences of dropped messages are not reused: new messages start at ${summary.lastSeq + 1n} or later.`,
           ...describeConsumers(upload, rewritten),

@@ -39,7 +39,11 @@ export async function readFollowerEnds(
     const { config, state, manifestEntry } = targets.get(name) ?? {};
     const live = liveByName.get(name);
     if (config === undefined || (live !== undefined && !toReplace.has(name))) return;
-    const received = countReceivedSince(manifestEntry?.takenAt, follower, saved.get(follower.config.name));
+    // A filter passes more sequences than it copies, so the follower's earlier messages serve as a margin.
+    const isFiltered = Boolean(link['filter_subject'] ?? link['subject_transforms']);
+    const received = isFiltered
+      ? follower.state.lastSeq
+      : countReceivedSince(manifestEntry?.takenAt, follower, saved.get(follower.config.name));
     const position =
       (await readFollowerPosition(api, { follower, link }, config)) ??
       estimatePosition(follower, live, bigintOf(state?.['last_seq']) + received);

@@ -25,6 +25,8 @@ import {
 
 /** Returns whether a run continues a stream's sequences after a follower that it restores too. See `continueAfterRestoredFollowers`. */
 export function canContinueAfterFollowers({ nextSequence, upload }: PlannedStream): boolean {
+  // A follower from another backup is planned after its origin has been cut.
+  if (upload?.rewritten?.changes.endsAtLastMessage) return true;
   return nextSequence !== undefined && isAutoNextSequence(nextSequence) && upload?.config.mirror === undefined;
 }
 

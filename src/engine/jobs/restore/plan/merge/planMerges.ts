@@ -1,6 +1,7 @@
 import { mergeRefusedError } from '../../../../archive/merge/mergeInput';
 import type { SourceStream } from '../../../../backupSet/read/source';
 import { encodeArchiveSample } from '../../../../catalog/streamSample';
+import { limitPosition } from '../../../../config/fields/consumerSettings';
 import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../../../config/names/pausedSubject';
 import { isUsersDurableConsumer } from '../../../../config/names/serverOwned';
 import { BackupError, isCancelled, isDamageCode, toBackupError } from '../../../../errors';
@@ -129,10 +130,11 @@ async function planStream(
   const warnings = [...describeMergeSource(source, original.summary), ...describeStreamMerge(result)];
   if (written === undefined) return withoutUpload('skip', merge, warnings);
   const { copy, state } = written;
+  const missingConsumers = omittedConsumers.map((each) => limitPosition(each, copy.summary.lastSeq));
   const upload: PlannedUpload = {
     ...copy,
     config,
-    source: { ...merge.source, config, state, missingConsumers: omittedConsumers },
+    source: { ...merge.source, config, state, missingConsumers },
     rewritten: { ...written, ...file, original: copy.summary, originalState: state, changes: {}, dropped: 0 },
   };
   return { merge, upload, warnings: [...warnings, ...describeRepeats(upload, inexactConsumers)] };
