@@ -25,7 +25,7 @@ describe('status with a system context', () => {
     await run(0, 'status', ...system, '--exclude-account', 'STAG*');
   });
 
-  it('still reports the backups if the cluster does not respond @quick', async () => {
+  it('still reports the backups if the cluster does not respond', async () => {
     await site.server().end();
     const { out } = await run(3, 'status', ...system, '--metrics-file', 'status.prom');
     assert.match(out, /billing: The backups are good[^]*Could not check whether every account has a backup/);
@@ -107,7 +107,7 @@ describe('status with a system context', () => {
     assert.match((await run(3, 'status', ...flags)).out, /A leaf node connection leads to/);
   });
 
-  it('has assess name another account whose stream was recreated, but none whose stream was deleted @quick', async () => {
+  it('has assess name another account whose stream was recreated, but none whose stream was deleted', async () => {
     await site.addStream('billing', 'DRAFTS');
     await run(0, 'backup', '--context', 'accounts/billing.json');
     await site.as('billing', async (_, jsm) => {

@@ -103,7 +103,7 @@ describe('the command-line tool', () => {
   });
 
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    it(`cancels a running backup on ${signal} and leaves no partial files @quick`, async () => {
+    it(`cancels a running backup on ${signal} and leaves no partial files${signal === 'SIGINT' ? ' @quick' : ''}`, async () => {
       const relay = await startRelay({ target: `127.0.0.1:${server.port}` });
       try {
         writeContextFiles(folder(), { local: { url: relay.url } });

@@ -60,7 +60,7 @@ describe('a backup that was packed with tar', () => {
     }
   });
 
-  it('replaces a stream from a set, and keeps the copy until the last plan has run @quick', async () => {
+  it('replaces a stream from a set, and keeps the copy until the last plan has run', async () => {
     const original = await readStream(server.url, 'ORDERS');
     const source = pack(dirname(set), basename(set));
     const replace = await planFrom(source);

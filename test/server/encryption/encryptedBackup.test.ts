@@ -81,7 +81,7 @@ eachServerTiered('an encrypted backup', (server, version) => {
   eachCipher('that is handled', () => {
     const age = useAgeCommand();
 
-    it('is restored with only age and the NATS CLI @quick', async () => {
+    it('is restored with only age and the NATS CLI', async () => {
       const set = await backUp();
       await withNatsServer({ version }, async ({ url }) => {
         for (const { name, archiveBytes } of readManifestFile(set).streams) {

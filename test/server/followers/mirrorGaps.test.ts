@@ -65,7 +65,7 @@ describe(`a replicated mirror of a stream that skips sequences on nats-server ${
       assert.equal((await readState('ORDERS')).last_seq, 10);
     });
 
-    it('makes the plan refuse only that stream if the backup lacks the queue @quick', async () => {
+    it('makes the plan refuse only that stream if the backup lacks the queue', async () => {
       await loseOrigin('--exclude', 'JOBS');
       const output = await restore(3, '--stream', 'ORDERS', '--stream', 'OTHER');
       assert.match(output, /ORDERS would skip 600,009 sequences.*Give COPY one replica.*--next-sequence/);

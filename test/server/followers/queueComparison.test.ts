@@ -126,7 +126,8 @@ eachServerTiered('the comparison of random queues whose consumers are working', 
   });
 
   for (const { firstSeed, count, tag } of [
-    { firstSeed: 0, count: 15, tag: '@quick' },
+    { firstSeed: 0, count: 3, tag: '@quick' },
+    { firstSeed: 3, count: 12, tag: '@full' },
     { firstSeed: 1000, count: 100, tag: '@matrix' },
   ]) {
     it(`accepts ${count} intact restores ${tag}`, async () => {

@@ -22,7 +22,7 @@ eachServerTiered('the archive of a planned merge', (server) => {
     return { path: upload.rewritten.path, run, merge: async () => assert.equal((await run()).compared, 'equal') };
   };
 
-  it('is kept for the upload if the stream is unchanged @quick', async () => {
+  it('is kept for the upload if the stream is unchanged', async () => {
     const { path, merge } = await plan();
     const link = site.temp('link');
     linkSync(path, link);

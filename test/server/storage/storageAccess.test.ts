@@ -100,7 +100,7 @@ describe('access to S3', () => {
     'the engine': '',
     "a profile's role": '[default]\nrole_arn = arn:aws:iam::1:role/backup\ncredential_source = Environment\n',
   })) {
-    it(`ignores a line break after the variables that ${reader} reads @quick`, async () => {
+    it(`ignores a line break after the variables that ${reader} reads`, async () => {
       writeFileSync(home('config'), config);
       const keys = { AWS_ACCESS_KEY_ID: `${accessKeyId}\n`, AWS_SECRET_ACCESS_KEY: `${secretAccessKey}\r\n` };
       configure({}, { ...keys, AWS_SESSION_TOKEN: '\n', AWS_REGION: 'eu-north-1\n' });
@@ -108,7 +108,7 @@ describe('access to S3', () => {
     });
   }
 
-  it('omits the query parameter x-id @quick', async () => {
+  it('omits the query parameter x-id', async () => {
     configure({ credentials: s3.credentials });
     const file = `${await s3.newLocation()}/file`;
     await storageOf(file).write(file, 'content');

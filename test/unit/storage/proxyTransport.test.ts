@@ -26,7 +26,7 @@ import {
   type Listener,
 } from '../../support/servers/network/httpProxy';
 
-describe('object storage with a proxy', () => {
+describe('object storage with a proxy @full', () => {
   const home = useTempDir();
   const cleanUp = useCleanUp();
   const originalEnv = process.env;

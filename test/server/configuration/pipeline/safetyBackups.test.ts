@@ -78,7 +78,7 @@ describe('the safety backup before an update that deletes messages', () => {
     },
   };
   for (const [missing, { exitCode, cause, fields, args }] of Object.entries(obstacles)) {
-    it(`fails the check and the apply without a ${missing}, and the printed command needs none @quick`, async () => {
+    it(`fails the check and the apply without a ${missing}, and the printed command needs none${missing === 'folder' ? ' @quick' : ''}`, async () => {
       await lowerLimit(fields);
       const options = ['--confirm', 'ORDERS', ...(await args())];
       assert.match(await plan(2, '--check', ...options), cause);
@@ -99,7 +99,7 @@ describe('the safety backup before an update that deletes messages', () => {
     await plan(0, '--check', '--confirm', 'ORDERS', ...location, ...logIn('reader'));
   });
 
-  it('fails the check of such a user for a max_age below the duplicate_window @quick', async () => {
+  it('fails the check of such a user for a max_age below the duplicate_window', async () => {
     await withClient(server.url, (_, jsm) => jsm.streams.add(orders));
     write({ 'orders.json': { ...orders, max_age: 60e9, duplicate_window: 120e9 } });
     assert.match(await plan(3, '--check', ...logIn('reader')), /duplicate_window \(2 min\) must not exceed max_age/);

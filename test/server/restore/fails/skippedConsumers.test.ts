@@ -63,7 +63,7 @@ describe(`a stream with a memory consumer that a restore skips on nats-server ${
     assert.doesNotMatch(out + log, /lacks/);
   });
 
-  it('is not reported if it lacks one that can expire @quick', async () => {
+  it('is not reported if it lacks one that can expire', async () => {
     await createConsumer(url, 'ORDERS', 'session', { mem_storage: true, inactive_threshold: 3600e9 });
     await tool.run(0, 'backup', '--server', url, '--name', 'test');
     await deleteConsumer(url, 'ORDERS', 'session');

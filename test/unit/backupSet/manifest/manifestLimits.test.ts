@@ -15,7 +15,7 @@ import { finishRun } from '../../../support/engine/engineRun';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { buildManifestContent, startSampleSet, writeStreamData } from '../sampleSet';
 
-describe('the limits of a manifest', () => {
+describe('the limits of a manifest @full', () => {
   const temp = useTempDir();
   const content = buildManifestContent(['A'], { A: 'configurationOnly' });
 

@@ -5,7 +5,7 @@ import type { Worker } from 'node:worker_threads';
 import { createThreadedHash } from '../../../../src/engine/transfer/threads/hashThread';
 import { workerFile } from '../../../support/engine/engineRun';
 
-describe('SHA-256 on a separate thread', () => {
+describe('SHA-256 on a separate thread @full', () => {
   it("computes the correct hash if the caller reuses its buffer and the input exceeds the ring's capacity", async () => {
     const hash = await createThreadedHash(workerFile);
     const expected = createHash('sha256');

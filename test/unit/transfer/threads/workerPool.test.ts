@@ -13,7 +13,7 @@ import { buildV2Archive, encodeS2, createStateEntry } from '../../archive/makeAr
 const noop = () => undefined;
 const mib = 1024 * 1024;
 
-describe('WorkerPool', () => {
+describe('WorkerPool @full', () => {
   const temp = useTempDir();
   let pool: WorkerPool;
   /** All worker threads created during the test. */

@@ -20,7 +20,7 @@ async function serializeInSlices(value: object): Promise<string> {
   return text;
 }
 
-describe('JSON in slices', () => {
+describe('JSON in slices @full', () => {
   const texts: [name: string, text: string][] = [
     ['an array of objects', buildLongArray('{"a":[1,2],"b":{"c":"d"}}')],
     [

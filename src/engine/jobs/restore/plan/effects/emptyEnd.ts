@@ -9,7 +9,7 @@ import { isAutoNextSequence } from '../../rewrite/nextSequence';
 import type { PlannedStream, RestoreRequest } from '../restorePlan';
 
 /**
- * Returns whether a cut or a merge may give up the sequences after its last message.
+ * Returns whether a cut or a merge may end at its last message, so that later sequences are used again.
  *
  * @param followed The names of the streams that have followers. A follower would silently miss the messages in those sequences.
  */
