@@ -1,14 +1,6 @@
 import { statSync } from 'node:fs';
 import { basename, sep } from 'node:path';
-import {
-  BackupError,
-  checkContextFileName,
-  configRoot,
-  ContextStore,
-  messageOf,
-  readContextFile,
-  type ContextFile,
-} from '../engine';
+import { BackupError, configRoot, ContextStore, messageOf, readContextFile, type ContextFile } from '../engine';
 import { isContextFolder, resolveLocalPath, usageError, type Invocation } from './readArguments';
 
 /** A context of the NATS CLI, or a context file anywhere else. */
@@ -45,24 +37,13 @@ export async function findContextArgument(invocation: Invocation): Promise<strin
 }
 
 /**
- * Returns the context that the value of an option names.
- *
- * @throws BackupError `invalidOption`
- */
-export function parseContextReference(value: string, option: string): ContextReference {
-  const reference = classifyContextValue(value, option);
-  if (reference.path !== undefined) checkContextFileName(reference.name);
-  return reference;
-}
-
-/**
  * Classifies a value as the NATS CLI does: an existing file whose name ends with `.json` is a context file, and the rest
  * of its name is the context's name. A value with a folder cannot be a name, so it is a path even if the file is missing.
  *
  * @param option Flag or variable that has the value, for errors.
  * @throws BackupError `invalidOption`
  */
-export function classifyContextValue(value: string, option: string): ContextReference {
+export function parseContextReference(value: string, option: string): ContextReference {
   const hasFolder = value.includes('/') || value.includes(sep);
   const hasExtension = value.endsWith('.json');
   if (!hasFolder && !(hasExtension && isExistingFile(value))) return { name: value };

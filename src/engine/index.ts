@@ -84,7 +84,7 @@ export { checkContextFile } from './contexts/checkContextFile';
 export { configRoot } from './contexts/configRoot';
 export { ContextFieldError } from './contexts/contextFieldError';
 export { emptyContextFile, findMissingUrlWarning, type ContextFile } from './contexts/contextFile';
-export { checkContextFileName, findContextNameProblem } from './contexts/contextName';
+export { findContextNameProblem } from './contexts/contextName';
 export { ContextStore, readContextFile, type ContextEntry } from './contexts/contextStore';
 export { listCredentialCommands } from './contexts/listCredentialCommands';
 export { registerContextSecrets } from './contexts/registerContextSecrets';

@@ -4,7 +4,7 @@ import { BackupError, ContextStore, findContextNameProblem, listBackupNames, mes
 import { foldCase, joinNames, matchesPattern } from '../../engine/helpers';
 import { applyAsOf } from '../applyAsOf';
 import { listCredentialSources } from '../connectionFields';
-import { classifyContextValue, findContext } from '../findContext';
+import { findContext, parseContextReference } from '../findContext';
 import { warnOfResult } from '../output';
 import { isContextFolder, resolveLocalPath, usageError, type Invocation } from '../readArguments';
 
@@ -40,7 +40,7 @@ export async function selectAccounts(
     return [...new Set(names)].map((name) => toInvocation(name, name));
   }
   const values = (await Promise.all(selection.values.map((value) => expandContext(value, invocation)))).flat();
-  const references = values.map((value) => classifyContextValue(value, '--context'));
+  const references = values.map((value) => parseContextReference(value, '--context'));
   const accounts = new Map(references.map(({ name, path }) => [path ?? name, name]));
   for (const [first, second] of Map.groupBy([...accounts], ([, name]) => foldCase(name)).values())
     if (first && second) {

@@ -175,9 +175,10 @@ export class ContextStore {
 /**
  * Reads a context file that can be outside the store, and registers its secrets for redaction.
  *
- * @throws BackupError `contextNotFound`, `invalidContext`, `fileAccess`
+ * @throws BackupError `invalidOption`, `contextNotFound`, `invalidContext`, `fileAccess`
  */
 export async function readContextFile(path: string, name: string): Promise<ContextFile> {
+  checkContextFileName(name);
   const text = await readContextText(path, name);
   if (text) return parseAndRegisterSecrets(text, name);
   const problem = text === undefined ? 'does not exist' : 'is empty';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { useTool } from '../../support/engine/useTool';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { natsCliPath, natsServerVersions } from '../../support/servers/tools';
@@ -62,9 +62,10 @@ describe('the path of a context file', () => {
       if (process.platform === 'win32') this.skip();
       writeContextFiles(folder(), { prod: { url: server.url } });
       writeContext(`${place}/eu\\west.json`);
-      const { out, log } = await run(3, 'backup', '--context', value);
+      const { out, log } = await run(3, 'backup', '--context', value, '--metrics-file', 'jobs.prom');
       assert.match(out + log, /eu\\west\.json contains a slash or backslash\. Rename the file\./);
-      assert.deepEqual(listNames(), ['prod']);
+      assert.match(readFileSync(folder('jobs.prom'), 'utf8'), /last_run_exit_code\{.*west.*\} 2/);
+      await run(0, 'status', '--name', 'prod');
     });
 
   it('never falls back to the stored context that has the name of the file', async () => {

@@ -55,14 +55,14 @@ eachServerTiered('an event store', (server) => {
 
   for (const [title, operate] of Object.entries(operations)) {
     it(`is warned about in the plan of ${title}, with both ways out`, async () => {
-      assert.match(await operate(), /Sequence 30 has no message.*10071.*Publish a message.*--next-sequence backup/);
+      assert.match(await operate(), /Sequence 30 will have no message.*10071.*Publish an.*--next-sequence backup/);
       await assert.rejects(appendAfter(20), /wrong last sequence: 30/);
     });
 
     it(`can append after ${title} with the next sequence "backup", and its consumers and backups continue @versions`, async () => {
       const output = await operate(...reuse);
       assert.match(output, /uses sequences 21 to 30 again/);
-      assert.doesNotMatch(output, /has no message|are not reused/);
+      assert.doesNotMatch(output, /have no message|are not reused/);
       await appendAfter(20);
       await publishNumbered(url(), 'ORDERS', 14);
       assert.deepEqual(await consumeAll(15), [range(21, 35), range(21, 35)]);
@@ -73,6 +73,14 @@ eachServerTiered('an event store', (server) => {
       assert.deepEqual([state.messages, state.last_seq], [35, 35]);
     });
   }
+
+  it('is not advised to reuse sequences that a mirror has passed @quick', async () => {
+    await withClient(url(), (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' } }));
+    assert.match(
+      await operations['a replace']!('--dry-run'),
+      /error 10071\. Publish an unconditional message afterward\.$/m,
+    );
+  });
 
   it('keeps its end after a cut if a mirror is restored from another backup', async () => {
     await withClient(url(), (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' } }));

@@ -271,7 +271,7 @@ function describeAcceptedChange(
 ): string | undefined {
   if (isCreate) return undefined;
   if (kind === 'consumer' && field.startsWith('filter_subject') && filterSubjectsOf({ [field]: to }).join() === '>')
-    return 'An application that declares this consumer must use this filter too, because the server stops delivering to a consumer whose filter is removed.';
+    return 'This filter stands for none. An application that declares this consumer must use it too, because the server would otherwise stop delivering.';
   if (kind === 'stream' && field === 'first_seq')
     return 'Sequence numbers are unchanged, because first_seq applies only when a stream is created.';
   if (isIrreversibleField(kind, field) && to === true) return 'Once enabled, this setting cannot be disabled.';

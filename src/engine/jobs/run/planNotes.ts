@@ -1,6 +1,8 @@
 /** The routine warnings of a plan as data, so that a front end can state each once for all streams. */
 import { isCommandLine } from '../../util/userTerms';
 
+export const unblockingAdvice = 'Publish an unconditional message afterward';
+
 /**
  * The sentence that stands for all notes of a kind, in the order of display. Together with a plan's actions and figures, it
  * must state every risk that the notes' own texts do. A kind without a sentence adds nothing to those.
@@ -17,8 +19,9 @@ export const noteSummaries = {
     'Sequences are used again, so connected clients can silently miss messages, and an outdated compare-and-set can succeed.',
   unknownEnd: 'Restart the clients that have stayed connected since before the loss, or they can miss new messages.',
   get emptyEnd(): string {
-    return `The last sequence has no message, which blocks an event store. ${describeEmptyEndRemedies()}`;
+    return `An event store will be blocked, because its last sequence will have no message. ${describeEmptyEndRemedies()}`;
   },
+  keptEmptyEnd: `An event store will be blocked, because its last sequence will have no message. ${unblockingAdvice}.`,
   deletedReturn: 'Messages that were deleted or processed since the backup return too.',
   renumbered: 'Kept messages get new sequences, so consumers and mirrors can get them again.',
   newRevisions: 'Entries merged in place return without history, even those removed on purpose.',
@@ -33,7 +36,7 @@ export const noteSummaries = {
 } as const;
 
 export function describeEmptyEndRemedies(): string {
-  return `Publish a message afterward, or ${isCommandLine() ? 'use --next-sequence backup' : 'choose the next sequence "backup"'}.`;
+  return `${unblockingAdvice}, or ${isCommandLine() ? 'use --next-sequence backup' : 'choose the next sequence "backup"'}.`;
 }
 
 export type NoteKind = keyof typeof noteSummaries;
@@ -51,7 +54,7 @@ export function isShownInFull(kind: NoteKind): boolean {
 
 /** Returns whether the notes of a kind need an action, or concern messages that are removed, dropped or delivered again. */
 export function needsWarningSign(kind: NoteKind): boolean {
-  const informing: NoteKind[] = ['superseded', 'deletedReturn', 'newRevisions', 'emptyEnd'];
+  const informing: NoteKind[] = ['superseded', 'deletedReturn', 'newRevisions', 'emptyEnd', 'keptEmptyEnd'];
   return noteSummaries[kind] !== undefined && !informing.includes(kind);
 }
 

@@ -4,7 +4,7 @@
  */
 import type { StreamConfig } from '../../../../model';
 import { bucketOf } from '../../../../util/bucketNames';
-import { toDetail, describeEmptyEndRemedies, type PlanWarning } from '../../../run/planNotes';
+import { describeEmptyEndRemedies, unblockingAdvice, type PlanWarning } from '../../../run/planNotes';
 import { isAutoNextSequence } from '../../rewrite/nextSequence';
 import type { PlannedStream, RestoreRequest } from '../restorePlan';
 
@@ -27,17 +27,19 @@ export function withEmptyEndNote(
   if (!upload?.rewritten?.endsInGap || action === 'refused' || !mayBeEventStore(upload.config)) return planned;
   const { config, summary, rewritten } = upload;
   const { dropped, changes } = rewritten;
-  const canEndEarlier = mayEndAtLastMessage(config, followed) && summary.messages > 0;
-  const isAvoidable = merge ? canEndEarlier : dropped === 0 || (canEndEarlier && changes.filter?.until !== undefined);
-  const effect = `Sequence ${summary.lastSeq} has no message, so a replay to the end waits, and an append after the last message gets error 10071.`;
-  const reason = followed.has(config.name) ? ' The stream keeps that sequence, because it has followers.' : '';
-  const unavoidable = `${effect}${reason} To unblock both, publish a message afterward.`;
+  const isFollowed = followed.has(config.name);
+  const isCut = merge !== undefined || dropped > 0;
+  const canEndEarlier = !isCut || (summary.messages > 0 && (merge ?? changes.filter?.until) !== undefined);
+  const effect = `Sequence ${summary.lastSeq} will have no message, so a replay to the end waits, and an append after the last message gets error 10071.`;
+  const reason = isFollowed && isCut ? ' The stream keeps that sequence, because it has followers.' : '';
+  const text = `${effect}${reason} ${unblockingAdvice}.`;
+  // A follower would silently miss the messages in reused sequences, so the plan does not suggest that.
   const note: PlanWarning =
-    nextSequence === 'backup'
-      ? unavoidable
-      : isAvoidable && isAutoNextSequence(nextSequence)
-        ? { kind: 'emptyEnd', text: `${effect} ${describeEmptyEndRemedies()}` }
-        : toDetail(unavoidable);
+    canEndEarlier && !isFollowed && isAutoNextSequence(nextSequence)
+      ? { kind: 'emptyEnd', text: `${effect} ${describeEmptyEndRemedies()}` }
+      : nextSequence === 'backup'
+        ? text
+        : { kind: 'keptEmptyEnd', text };
   return { ...planned, warnings: [...planned.warnings, note] };
 }
 

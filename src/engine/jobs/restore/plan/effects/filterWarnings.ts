@@ -28,7 +28,7 @@ export function describeFilterEffects(upload: PlannedUpload): string[] {
     ...describeOriginEffects(config),
     ...(rewritten.changes.endsAtLastMessage && !rewritten.endsInGap
       ? [
-          `New messages start at sequence ${summary.lastSeq + 1n}, or after a follower that is restored too. Consumers that had passed it continue there.`,
+          `New messages start at sequence ${summary.lastSeq + 1n}, and consumers that had passed that sequence move back to it.`,
         ]
       : [
           `The sequences of dropped messages are not reused: new messages start at ${summary.lastSeq + 1n} or later.`,
