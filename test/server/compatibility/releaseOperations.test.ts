@@ -42,7 +42,11 @@ for (const { folder, record } of readFixtures()) {
             const actual = contents.streams['ORDERS']!;
             actual.lastSeq = Math.min(actual.lastSeq, expected.streams['ORDERS']!.lastSeq);
           }
-          assert.deepEqual(contents, expected);
+          const wanted = structuredClone(expected);
+          // With that option, a cut now ends at its last message.
+          if (keepsSequences && replacement.until !== undefined)
+            wanted.streams['ORDERS']!.lastSeq = wanted.streams['ORDERS']!.messages.at(-1)!.seq;
+          assert.deepEqual(contents, wanted);
           assert.deepEqual(await findOperations(join(site.folder, mainLocation)), { operations: [], problems: [] });
         });
       }

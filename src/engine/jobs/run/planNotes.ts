@@ -1,6 +1,7 @@
 /** The routine warnings of a plan as data, so that a front end can state each once for all streams. */
 import { isCommandLine } from '../../util/userTerms';
 
+const emptyEndEffect = 'The last sequence will have no message, which would block an event store.';
 export const unblockingAdvice = 'Publish an unconditional message afterward';
 
 /**
@@ -19,9 +20,9 @@ export const noteSummaries = {
     'Sequences are used again, so connected clients can silently miss messages, and an outdated compare-and-set can succeed.',
   unknownEnd: 'Restart the clients that have stayed connected since before the loss, or they can miss new messages.',
   get emptyEnd(): string {
-    return `An event store will be blocked, because its last sequence will have no message. ${describeEmptyEndRemedies()}`;
+    return `${emptyEndEffect} ${describeEmptyEndRemedies(' in the details')}`;
   },
-  keptEmptyEnd: `An event store will be blocked, because its last sequence will have no message. ${unblockingAdvice}.`,
+  keptEmptyEnd: `${emptyEndEffect} ${unblockingAdvice}.`,
   deletedReturn: 'Messages that were deleted or processed since the backup return too.',
   renumbered: 'Kept messages get new sequences, so consumers and mirrors can get them again.',
   newRevisions: 'Entries merged in place return without history, even those removed on purpose.',
@@ -35,8 +36,9 @@ export const noteSummaries = {
   storedFiles: 'If the server skipped a stream at startup, the restore can delete its files.',
 } as const;
 
-export function describeEmptyEndRemedies(): string {
-  return `${unblockingAdvice}, or ${isCommandLine() ? 'use --next-sequence backup' : 'choose the next sequence "backup"'}.`;
+/** @param place The part of a VS Code screen that has the option. */
+export function describeEmptyEndRemedies(place = ''): string {
+  return `${unblockingAdvice}, or ${isCommandLine() ? 'use --next-sequence backup' : `choose the next sequence "backup"${place}`}.`;
 }
 
 export type NoteKind = keyof typeof noteSummaries;
