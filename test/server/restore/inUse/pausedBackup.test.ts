@@ -21,6 +21,7 @@ import {
   runReplace,
 } from '../../../support/engine/replaceRun';
 import { useTool } from '../../../support/engine/useTool';
+import { eventually } from '../../../support/eventually';
 import { eachCluster } from '../../../support/servers/cluster';
 import { eachServerTiered } from '../../../support/servers/eachServer';
 import { startRelay, type Relay } from '../../../support/servers/network/relay';
@@ -74,6 +75,11 @@ function useBusyStream(url: () => string, replicas: number) {
       await withClient(url(), async (nc, jsm) => {
         await jsm.streams.add({ name: 'S', subjects: ['s.*'], num_replicas: replicas, ...config });
         await jsm.consumers.add('S', { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
+        // A replica of an interest stream discards messages until it has the consumer, and would be a short leader.
+        await eventually(async () => {
+          const { cluster } = await jsm.consumers.info('S', 'worker');
+          assert.equal(cluster?.replicas?.filter(({ current }) => current).length ?? 0, replicas - 1);
+        });
         await nc.jetstream().publish('s.first', 'first');
         for (let count = 0; count < megabytes; count++) await nc.jetstream().publish('s.large', randomBytes(1e6));
       });
