@@ -186,8 +186,8 @@ function crashError(streams: readonly string[], cause: BackupError): BackupError
       ? `the folder jetstream/<account>/streams/${streams.join()}`
       : 'the folder of one of them, below jetstream/<account>/streams';
   const text =
-    `Nothing was restored, because the connection was lost while the server loaded any files of ${joinFirstNames(streams, 5)}. ` +
+    `The connection was lost before any upload, while the server loaded any files of ${joinFirstNames(streams, 5)}. ` +
     `If an encrypted server has crashed, the likely cause is an empty meta.key in ${folder}. ` +
-    'Move that folder out of the data directory, and start the server. In any case, run the restore again.';
+    'In that case, move that folder out of the data directory, and start the server. Then run the restore again.';
   return new BackupError(cause.code, text, { cause });
 }

@@ -291,7 +291,10 @@ describe('restoring a stream whose files the server may have skipped at startup'
 
     const output = await run(1, 'restore', '--yes');
 
-    assert.match(output, /empty meta\.key in the folder jetstream\/<account>\/streams\/ORDERS\. Move that folder/);
+    assert.match(
+      output,
+      /empty meta\.key in the folder jetstream\/<account>\/streams\/ORDERS\. In that case, move that folder/,
+    );
     assert.doesNotMatch(output, /onnect again/);
     await restart(() => rmSync(folder, { recursive: true }));
     await run(0, 'restore', '--yes');
