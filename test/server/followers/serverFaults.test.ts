@@ -45,8 +45,12 @@ describe('the restore request for a replicated sourcing stream on nats-server 2.
       for (let isAnswered = true; isAnswered;) {
         name += 'S';
         const config = { name, sources: [{ name: 'ORIGIN' }], num_replicas: 3, storage: 'file' };
-        const reply = nc.request(`$JS.API.STREAM.RESTORE.${name}`, JSON.stringify({ config }), { timeout: 3000 });
-        isAnswered = await reply.then(Boolean, () => false);
+        const reply = nc.request(`$JS.API.STREAM.RESTORE.${name}`, JSON.stringify({ config }), { timeout: 15_000 });
+        // A running server can need an election first. The others can also confirm the empty stream.
+        isAnswered = await reply.then(
+          (each) => each.string().includes('deliver_subject'),
+          () => false,
+        );
       }
       const quickly = await nc.jetstreamManager({ timeout: 2000 });
       await eventually(async () => assert.equal((await quickly.streams.info(name)).state.messages, 1));
