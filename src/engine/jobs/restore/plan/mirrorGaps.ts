@@ -48,7 +48,7 @@ export function findStallingOrigins(
     const used = [live.get(origin)?.state.lastSeq ?? 0n, bigintOf(source.state?.['last_seq'])];
     const gap = end - used.reduce(maxBigint, state.lastSeq);
     if (gap <= maxMirrorGap) continue;
-    const remedy = `Give ${config.name} one replica until it has copied a new message, or set ${optionName('nextSequence')} to a number just above what its followers have read, or to backup.`;
+    const remedy = `Give ${config.name} one replica until it has copied a new message, or set ${optionName('nextSequence')} to a number just above what its followers have read.`;
     errors.set(origin, stallError(origin, config.name, gap, remedy));
   }
   return errors;
@@ -83,7 +83,7 @@ export async function raiseMirrorEnds(
     const end = mirror.found.summary.lastSeq;
     const gap = copy.summary.lastSeq - maxBigint(end, skipsAfter);
     if (gap <= maxMirrorGap) return mirror;
-    const remedy = `Restore ${name} with one replica and scale it up once it has copied a new message, or set ${optionName('nextSequence')} to backup.`;
+    const remedy = `Restore ${name} with one replica and scale it up once it has copied a new message, or set ${optionName('nextSequence')} to a number just above what the followers have read.`;
     const refusal = { name: mirror.source.name, error: stallError(origin, name, gap, remedy) };
     const isBehind = end < skipsAfter;
     const isSelective = config['subject_transform'] || selectingFields.some((field) => config.mirror?.[field]);
