@@ -24,6 +24,8 @@ interface PlanToApprove {
   destroyed?: readonly string[];
   /** The entries of `destroyed` that are only recreated, and keep their messages. */
   merged?: readonly string[];
+  /** The entries of `destroyed` that lose no message, but whose restore may still be running. */
+  unproven?: readonly string[] | undefined;
   /** The effects of configuration changes on entries of `destroyed`. */
   confirmations?: readonly Confirmation[] | undefined;
   /** Returns `confirmations` with current counts. It is called before each name is typed, because a prompt can stay open for long. */
@@ -114,9 +116,10 @@ function describeWildcard({ command }: Invocation): string {
 
 /** Returns the effects on a stream. A restore either recreates it in a merge, or deletes its messages. */
 function listEffects(
-  { confirmations = [], merged = [] }: Pick<PlanToApprove, 'confirmations' | 'merged'>,
+  { confirmations = [], merged = [], unproven = [] }: Pick<PlanToApprove, 'confirmations' | 'merged' | 'unproven'>,
   stream: string,
 ): Confirmation[] {
+  if (unproven.includes(stream)) return [];
   const own = confirmations.filter((each) => each.stream === stream);
   return own.length > 0 ? own : [{ kind: merged.includes(stream) ? 'recreates' : 'deletesMessages', stream }];
 }
@@ -164,10 +167,8 @@ async function promptForApproval(
     if (context === undefined && !/^y(es)?$/i.test((await ask(`${question} [y/N]`)) ?? '')) throw cancellation();
     for (const name of streams.filter((each) => context === undefined || !merged.includes(each))) {
       const confirmations = (await plan.recount?.()) ?? plan.confirmations;
-      await requireName(
-        `${describeEffects(listEffects({ confirmations, merged }, name))} Type its name to confirm:`,
-        name,
-      );
+      const effects = describeEffects(listEffects({ ...plan, confirmations }, name));
+      await requireName(`${effects || `The restore of ${name} must have ended.`} Type its name to confirm:`, name);
     }
   } finally {
     terminal.close();

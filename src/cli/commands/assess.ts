@@ -41,6 +41,7 @@ const statusLabels: Readonly<Record<StreamStatus, string>> = {
   noLeader: 'unavailable, no leader',
   shortReplica: 'short replica',
   paused: 'rejects publishers',
+  unfinishedRestore: 'unfinished restore',
   consumerAhead: 'consumer skips messages',
   positionsToRestore: 'positions to restore',
   noFreeServer: 'available, no spare server',

@@ -9,6 +9,7 @@ import {
   joinRestores,
   listStreamsToConfirm,
   planResolutions,
+  planUnrecordedRestores,
   reopenStreams,
   resolveOperations,
   toStreamResolutions,
@@ -19,6 +20,7 @@ import {
   type UnfinishedOperation,
   type OperationContext,
   type Resolution,
+  type ResolutionPlan,
 } from '../../engine';
 import { countOf, isStreamSelected } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
@@ -28,7 +30,8 @@ import { warnOfResult, type Outcome } from '../output';
 import { usageError, type Invocation } from '../readArguments';
 import { resolveWritableSettings } from '../resolveConnection';
 
-type Target = { settings: ConnectionSettings; safetyFolder: string };
+type Target = { settings: ConnectionSettings; safetyFolder: string; parallel: number; toolVersion: string };
+type ResolveOutcome = Outcome & { result: { operations: { stream: string; isResolved: boolean }[] } };
 
 /** Finishes, rolls back or dismisses the operations that a killed run left unfinished. */
 export async function runResolve(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
@@ -49,19 +52,60 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
     return operations.length === 0
       ? reportNoOperation(request, problems)
       : await dismiss(invocation, request, operations, ctx);
-  if (operations.length === 0) return await reopenWithoutRecord(invocation, request, problems, ctx);
+  if (operations.length === 0) return await resolveWithoutRecord(invocation, request, problems, ctx);
   const { plans, problems: unplanned } = await planResolutions(
     { ...request, resolution, nextSequence },
     operations,
     ctx,
   );
-  problems.push(...unplanned);
+  const streamCount = new Set(operations.map(({ stream }) => stream)).size;
+  return await runPlans(invocation, request, { plans, streamCount, problems: [...problems, ...unplanned] }, ctx);
+}
+
+/** Reopens the streams that an operation has closed whose record is on another machine, and then finishes the restores that have left a mark. */
+async function resolveWithoutRecord(
+  invocation: Invocation,
+  target: Target,
+  problems: string[],
+  ctx: OperationContext,
+): Promise<Outcome> {
+  const { streams, exclude } = invocation;
+  const reopening = await reopenWithoutRecord(invocation, target, problems, ctx);
+  const earlier = reopening?.result.operations ?? [];
+  const abandoned = earlier.flatMap(({ stream, isResolved }) => (isResolved ? stream : []));
+  const isFinish = readResolution(invocation) === 'finish';
+  const plans = isFinish ? await planUnrecordedRestores({ ...target, streams, exclude, abandoned }, ctx) : [];
+  if (plans.length === 0) return reopening ?? reportNoOperation(target, problems);
+  const outcome = await runPlans(
+    invocation,
+    target,
+    { plans, streamCount: plans.length, problems: reopening ? [] : problems },
+    ctx,
+  );
+  if (reopening === undefined) return outcome;
+  const others = earlier.filter(({ stream }) => !plans.some(({ operation }) => operation.stream === stream));
+  return {
+    status: outcome.status === 'ok' ? reopening.status : outcome.status,
+    details: [...reopening.details, ...outcome.details],
+    summary: `${reopening.summary} ${outcome.summary}`,
+    steps: collectSteps([reopening, outcome]),
+    result: { operations: [...others, ...outcome.result.operations] },
+  };
+}
+
+async function runPlans(
+  invocation: Invocation,
+  request: Target,
+  { plans, streamCount, problems }: { plans: ResolutionPlan[]; streamCount: number; problems: string[] },
+  ctx: OperationContext,
+): Promise<ResolveOutcome> {
+  const { settings } = request;
+  const resolution = readResolution(invocation);
   const lines = plans
     .flatMap((plan) => describeResolution(plan, settings.servers))
     // The lines without indentation that several plans share apply to all of them.
     .filter((line, index, all) => line.startsWith(' ') || all.indexOf(line) === index);
   const countText = countOf(plans.length, 'operation');
-  const streamCount = new Set(operations.map(({ stream }) => stream)).size;
   if (invocation.flags['dry-run']) {
     const summary = `Dry run: ${countText} would be resolved. Nothing was changed.`;
     const status = plans.length < streamCount ? 'failed' : 'ok';
@@ -69,7 +113,10 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
   }
   const destroyed = listStreamsToConfirm(plans);
   const question = `${resolution === 'finish' ? 'Finish' : 'Roll back'} ${countText}?`;
-  await approvePlan(invocation, { lines, question, destroyed }, ctx.signal);
+  const unproven = plans.flatMap(({ limitReset, operation }) =>
+    limitReset?.removesMessages === false ? operation.stream : [],
+  );
+  await approvePlan(invocation, { lines, question, destroyed, unproven }, ctx.signal);
 
   const otherLocations = [findBackupLocation(invocation)];
   const startTime = performance.now();
@@ -92,13 +139,13 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
   };
 }
 
-/** Reopens the streams that an operation has closed whose record is on another machine. */
+/** Returns undefined if no selected stream has a fence. */
 async function reopenWithoutRecord(
   invocation: Invocation,
   target: Target,
   problems: string[],
   ctx: OperationContext,
-): Promise<Outcome> {
+): Promise<ResolveOutcome | undefined> {
   const preview: string[] = [];
   const approve = async (lines: string[], streams: string[]) => {
     if (invocation.flags['dry-run']) preview.push(...lines);
@@ -108,7 +155,7 @@ async function reopenWithoutRecord(
   const { streams, exclude } = invocation;
   const isRollback = readResolution(invocation) === 'rollBack';
   const found = await reopenStreams({ ...target, streams, exclude, isRollback, approve }, ctx);
-  if (found.length === 0) return reportNoOperation(target, problems);
+  if (found.length === 0) return undefined;
   const attempted = found.filter(({ outcome }) => outcome !== 'planned');
   const operations = attempted.map(({ stream, outcome }) => ({
     stream,

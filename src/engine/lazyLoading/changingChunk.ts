@@ -14,6 +14,7 @@ export { exportTgz } from '../jobs/restore/extract/exportTgz';
 export { extractToStore } from '../jobs/restore/extract/extractToStore';
 export { dismissOperation } from '../jobs/recovery/interrupted/dismissOperation';
 export { discardResolutionPlans, planResolutions } from '../jobs/recovery/interrupted/planResolutions';
+export { planUnrecordedRestores } from '../jobs/recovery/interrupted/planUnrecordedRestores';
 export { reopenStreams } from '../jobs/recovery/interrupted/reopenStreams';
 export { resolveOperations } from '../jobs/recovery/interrupted/resolveOperations';
 export { awaitReplicas, scaleReplicas } from '../jobs/recovery/peers/scaleReplicas';

@@ -60,6 +60,7 @@ export const compareWithBackups = lazy(loadChanging, 'compareWithBackups');
 export const repair = lazy(loadChanging, 'repair');
 export const dismissOperation = lazy(loadChanging, 'dismissOperation');
 export const finishInterrupted = lazy(loadChanging, 'finishInterrupted');
+export const planUnrecordedRestores = lazy(loadChanging, 'planUnrecordedRestores');
 export const reopenStreams = lazy(loadChanging, 'reopenStreams');
 export const resolveOperations = lazy(loadChanging, 'resolveOperations');
 export const restore = lazy(loadChanging, 'restore');

@@ -39,6 +39,8 @@ export type RecoveryVerdict =
   | 'consumerAhead'
   /** The replicas are healthy, but a running or interrupted replace or delete makes the stream reject publishers. */
   | 'paused'
+  /** The replicas are healthy, but the stream has the temporary values of a running or interrupted restore. */
+  | 'unfinishedRestore'
   /** The stream exists, but its server is too old for it and keeps it offline. No data is lost. */
   | 'needsNewerServer'
   /** The stream was not queried, so it may be healthy or lost. */
@@ -534,6 +536,8 @@ export interface SeenStream {
   consumersAhead?: ConsumerAhead[];
   /** Present if a replace or delete has swapped the stream's subjects for a placeholder. */
   isPaused?: true;
+  /** Present if a running or interrupted restore has given the stream temporary values. */
+  unfinishedRestore?: Advice;
   leftByRestore?: LeftByRestore;
   /** Present if the listing omitted the stream and it was not queried individually. */
   wasNotQueried?: true;

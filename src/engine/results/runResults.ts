@@ -55,7 +55,7 @@ export interface StreamBackupResult extends Partial<ComparedArchive> {
   consumersAhead?: ConsumerAhead[];
   /** Present if the backup may lack messages, because the stream's leader seems to have fewer than another replica. */
   shortLeader?: ShortLeader;
-  /** A warning if the saved configuration has the temporary limits of an interrupted restore. */
+  /** A warning if the stream has the temporary values of an unfinished restore. */
   temporaryLimits?: string;
   /** The actions that `temporaryLimits` advises. */
   steps?: NextStep[];

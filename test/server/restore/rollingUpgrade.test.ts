@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findPrintedCommand, useConfigurationTool } from '../../support/cli/useConfigurationTool';
+import { listPrintedCommands, useConfigurationTool } from '../../support/cli/useConfigurationTool';
 import { eventually } from '../../support/eventually';
 import { startCluster, type Cluster } from '../../support/servers/cluster';
 import type { NatsServer } from '../../support/servers/natsServer';
@@ -83,8 +83,11 @@ describe('a stream on upgraded servers, while an older server leads the metadata
 
     assert.match(out, /The meta leader is older than the server of ORDERS/);
     assert.equal(await readRetention(), 'limits');
-    const command = findPrintedCommand(out).replace(/ --user .*/, '');
-    await tool.runInShell(`${command} --yes --confirm ORDERS`);
+    const [declare, finish] = listPrintedCommands(out).map(
+      (line) => `${line.replace(/ --user .*/, '')} --yes --confirm ORDERS`,
+    );
+    await assert.rejects(tool.runInShell(declare!), { stdout: /--resolve finish/ });
+    await tool.runInShell(finish!);
     await assertPositionsAfterRestart();
     assert.equal(await readRetention(), 'interest');
   });

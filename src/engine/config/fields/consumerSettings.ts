@@ -3,7 +3,8 @@ import { maxBigint, minBigint } from '../../util/bigintBounds';
 import { hasInactiveDeliverSubject } from '../../util/inactiveDeliverSubject';
 import { isServerVersionAtLeast } from '../../util/serverVersion';
 import { isSourcingConsumer } from '../names/serverOwned';
-import { withoutApplyMark } from './applyMark';
+import { unsetTemporaryReplicas } from './explicitReplicas';
+import { withoutMark } from './marks';
 
 /** The threshold of an ephemeral consumer that specifies none, in milliseconds. */
 const defaultThresholdMs = 5000;
@@ -138,10 +139,10 @@ export function adaptConsumer(consumer: JsonObject, stream: JsonObject, version:
   // Server 2.11 stores and ignores the other priority fields of a consumer without a policy. Later servers reject them.
   const { priority_policy: policy, priority_groups: groups, priority_timeout: timeout } = consumer;
   const rejectsPriorityFields = (policy ?? 'none') === 'none' && isServerVersionAtLeast(version, 12);
-  const own = withoutApplyMark(consumer);
+  const own = withoutMark(consumer);
   const changes = {
-    // An archive has the temporary values of an unfinished apply.
-    ...(own !== consumer && { num_replicas: Number(own['num_replicas'] ?? 0), metadata: own['metadata'] ?? {} }),
+    // An archive has the temporary values of an unfinished change.
+    ...unsetTemporaryReplicas(consumer),
     ...(isSourcingConsumer(consumer) && { deliver_subject: unusedSubjectPrefix + crypto.randomUUID() }),
     ...(hasWrongReplicas(own, stream) && { num_replicas: 0 }),
     ...(rejectsPriorityFields && Array.isArray(groups) && groups.length > 0 && { priority_groups: [] }),

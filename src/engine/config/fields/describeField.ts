@@ -2,7 +2,7 @@ import type { ConfigurationKind, ComparedField, FieldValue, PlainValue } from '.
 import type { Integer } from '../../model';
 import { isSecretFieldName } from '../../redact';
 import { formatBytes, formatDuration, groupDigits } from '../../util/text/format';
-import { describeApplyMark } from './applyMark';
+import { describeMark } from './marks';
 import type { FieldUnit } from './fieldTypes';
 import { fieldAt } from './knownFields';
 import { listSourceEdits } from './listSourceEdits';
@@ -32,7 +32,7 @@ export function describeField(kind: ConfigurationKind, path: readonly string[], 
  * @returns Undefined if the numbers need no explanation or would be rounded to the same text, or if the field is not a quantity.
  */
 export function describeChange(kind: ConfigurationKind, change: ComparedField): string | undefined {
-  return describeQuantities(kind, change)?.join(' → ') ?? describeApplyMark(change);
+  return describeQuantities(kind, change)?.join(' → ') ?? describeMark(change);
 }
 
 /** Returns the two values that {@link describeChange} shows for a quantity. */

@@ -2,7 +2,7 @@ import { BackupError } from '../../errors';
 import type { JsonObject, StreamConfig } from '../../model';
 import { optionName } from '../../util/userTerms';
 import { keepAddedStarts, listAddedStarts, withoutAddedStarts } from './addedStarts';
-import { withoutApplyMark } from './applyMark';
+import { withoutApplyMark } from './marks';
 import { findMisspelling } from './fieldSpelling';
 import { withoutNullFields } from './withoutNullFields';
 

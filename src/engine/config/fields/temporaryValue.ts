@@ -4,9 +4,12 @@ import { isInteger } from '../../util/json/isInteger';
 
 const numericFields = ['max_msg_size', 'max_consumers', 'max_age', 'max_msgs', 'max_bytes'] as const;
 
+/** The fields of a stream that can have a temporary value for its upload. */
+export const uploadFields = ['retention', 'discard', ...numericFields] as const;
+
 /** A field of a stream's configuration that has another value while the stream is uploaded. */
 export interface TemporaryValue {
-  field: (typeof numericFields)[number] | 'discard' | 'retention';
+  field: (typeof uploadFields)[number];
   /** The value during the upload. */
   relaxed: number | 'new' | 'limits';
   /** The value that the restored stream must have. */

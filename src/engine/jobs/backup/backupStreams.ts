@@ -1,5 +1,5 @@
 import type { BackupSetWriter } from '../../backupSet/write/writeSet';
-import { withoutApplyMark } from '../../config/fields/applyMark';
+import { toSavedConfig, withoutMark } from '../../config/fields/marks';
 import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../config/names/pausedSubject';
 import { isUsersDurableConsumer } from '../../config/names/serverOwned';
 import { isBackupError, skipUnlessCanceled, toBackupError, toPlainError, type BackupError } from '../../errors';
@@ -19,7 +19,7 @@ import { listUnavailableStreams } from '../server/findAssignedStream';
 import { hasNoConsumers } from '../server/hasNoConsumers';
 import { createLoadedStreamError } from '../server/loadedStreams';
 import { findShortLeader, shortLeaderError } from '../server/shortLeader';
-import type { BackupRequest } from './backupRequest';
+import { isPutBack, type BackupRequest } from './backupRequest';
 import type { StreamBackup } from './buildBackupManifest';
 import { mergeIntoErrorField, offlineConsumersError } from './incompleteBackup';
 
@@ -89,7 +89,7 @@ export async function writeConfigurations(
   signal: AbortSignal,
 ): Promise<StreamBackup[]> {
   return await inParallel(streams, maxConcurrentStreams, async (listed) => {
-    const info = { ...listed, config: withoutApplyMark(request.configBeforePause ?? listed.config) };
+    const info = { ...listed, config: toSavedConfig(request.configBeforePause ?? listed.config, isPutBack(request)) };
     const name = info.config.name;
     try {
       throwIfAborted(signal, `The backup of stream ${name}`);
@@ -184,7 +184,7 @@ export function createFailedStreamResult(name: string, error: BackupError): Stre
  * file.
  */
 export function getDurableConsumerConfigs(consumers: readonly ConsumerSnapshot[]): ConsumerConfig[] {
-  return consumers.map((consumer) => withoutApplyMark(consumer.config)).filter(isUsersDurableConsumer);
+  return consumers.map((consumer) => withoutMark(consumer.config)).filter(isUsersDurableConsumer);
 }
 
 /** Returns the account's streams that match a selection. A named stream that does not exist is reported as failed. */

@@ -1,5 +1,5 @@
 import { saveConfigurations } from '../../backupSet/configuration/saveConfigurations';
-import { toConfigurationBeforeApply } from '../../config/fields/applyMark';
+import { isUndoable, toConfigurationBeforeApply } from '../../config/fields/marks';
 import { hasPlaceholderSubject } from '../../config/names/pausedSubject';
 import { BackupError, toPlainError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
@@ -49,9 +49,15 @@ export async function applyConfiguration(
     ctx.emit({ kind: 'message', level: 'error', text: error.message });
   };
   for (const item of plan.items) {
-    if (item.change.action === 'refused') fail(item, rejectionError(item));
+    if (item.change.action === 'refused') fail(item, rejectionError(item), isLeftUnfinished(item));
   }
+  const unfinished = plan.items.filter(isLeftUnfinished);
   let savedFolder: string | undefined;
+  // A plan that sends nothing must also work without a writable folder.
+  if (toApply.length === 0 && unfinished.length > 0)
+    savedFolder = await saveConfigurations(request.undoFolder, collectUndoConfigurations(unfinished)).catch(
+      () => undefined,
+    );
   const recreated: RecreatedStream[] = [];
   if (toApply.length > 0) {
     const watch = await ServerWatch.connect(request, ctx.signal, { changes: true });
@@ -62,7 +68,7 @@ export async function applyConfiguration(
       if (stale.size > 0) return toStaleResult(plan, stale);
       const guard = await LossGuard.prepare(api, request, plan, ctx);
       const updates = toApply.filter(({ change }) => change.action === 'update');
-      const undo = collectUndoConfigurations(updates);
+      const undo = collectUndoConfigurations([...updates, ...unfinished]);
       if (undo.streams.length > 0) savedFolder = await saveConfigurations(request.undoFolder, undo);
       const server = (await beforeChanges?.()) ?? plan.server;
       const { results, outcomes } = await applyRecreations(api, request, { ...plan, server }, recreate);
@@ -95,6 +101,11 @@ export async function applyConfiguration(
     ...(recreated.length > 0 && { recreated }),
     ...(savedFolder === undefined ? {} : { saved: savedFolder }),
   };
+}
+
+/** Returns whether a plan cannot finish the steps of an earlier apply, which can still be undone. */
+function isLeftUnfinished({ change: { kind, action }, live = {} }: PlannedConfiguration): boolean {
+  return kind === 'stream' && action === 'refused' && isUndoable(live);
 }
 
 function toFailedChange({ change }: PlannedConfiguration, error: BackupError): FailedChange {

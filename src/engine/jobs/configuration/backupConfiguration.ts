@@ -11,7 +11,7 @@ import {
 } from '../../backupSet/configuration/orphanedConfigurations';
 import { renameConfigurationFiles } from '../../backupSet/configuration/renameConfigurationFiles';
 import { undoFolderName } from '../../backupSet/layout/layout';
-import { withoutApplyMark } from '../../config/fields/applyMark';
+import { withoutMark } from '../../config/fields/marks';
 import { checkConsumerExclusion, isExcludedProblem } from '../../config/names/consumerExclusion';
 import type { EntityName } from '../../config/names/entityKey';
 import { createOmissionCheck, isInExportScope, type ExportScope } from '../../config/names/exportScope';
@@ -258,7 +258,7 @@ async function recordInferredStreams(run: SaveRun, consumers: LiveNames['consume
 
 async function writeStreamFiles(run: SaveRun, { info, consumers, missing, error }: LiveStream): Promise<void> {
   const { files, existing, replaced, server, streams, isOmitted, result } = run;
-  const config = withoutApplyMark(info.config);
+  const config = withoutMark(info.config);
   const stream = config.name;
   if (hasPlaceholderSubject(config) || hasLoadingSubject(config)) {
     const closed = hasLoadingSubject(config) ? createLoadedStreamError(info) : createPlaceholderSubjectError(stream);
@@ -268,7 +268,7 @@ async function writeStreamFiles(run: SaveRun, { info, consumers, missing, error 
   if (error !== undefined) result.failed.push({ stream, error: toPlainError(error) });
   for (const consumer of missing.filter((name) => !isOmitted({ stream, consumer: name })))
     result.failed.push({ stream, consumer, error: toPlainError(unavailableConsumerError(stream, consumer)) });
-  const configs = consumers.map((consumer) => withoutApplyMark(consumer.config));
+  const configs = consumers.map((consumer) => withoutMark(consumer.config));
   const saveOriginal = (name: string, text: string) => replaced.saveOriginal(name, text);
   let streamFile = '';
   const origin = streams.get(relatedStreamName({ kind: 'stream', config }) ?? '');

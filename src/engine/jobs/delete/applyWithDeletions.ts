@@ -1,14 +1,12 @@
 import { readManifest } from '../../backupSet/manifest/manifestFile';
-import { hasApplyMark, withoutApplyMark } from '../../config/fields/applyMark';
+import { hasApplyMark, withoutApplyMark } from '../../config/fields/marks';
 import { entityKey, entityNameOf } from '../../config/names/entityKey';
 import { effectiveSubjects, filtersOverlap } from '../../config/names/subjects';
 import { BackupError, fromPlainError, toPlainError } from '../../errors';
 import type { JsonObject, StreamConfig } from '../../model';
-import { maxConcurrentApiRequests } from '../../nats/api/jetstreamApi';
 import { assertWritable } from '../../nats/connection/readOnly';
 import { createSafetyMergeStep, type NextStep } from '../../nextStep';
 import type { AppliedDeletion, MessagesAtStake, RestoreConfigurationResult } from '../../results/configurationResults';
-import { Semaphore } from '../../util/async/semaphore';
 import { joinNames } from '../../util/text/format';
 import { optionName } from '../../util/userTerms';
 import { assertCanBackUpFirst, noSafetyBackupError } from '../configuration/backUpLosingStreams';
@@ -25,10 +23,10 @@ import {
 } from '../configuration/plan/plan';
 import { replicaFields } from '../configuration/plan/readPlanAccount';
 import { describeName } from '../configuration/plan/requestedDeletions';
-import { awaitSettled } from '../configuration/send/awaitSettled';
 import type { OperationContext } from '../run/operationContext';
 import { omitStreamFromIdentity, type KnownServer } from '../server/knownServer';
 import { withApi } from '../server/withApi';
+import { assertSettles } from '../steps/awaitSettled';
 import { assertDeletionPermissions } from './assertDeletionPermissions';
 import { removeFromStreams, type Removal } from './removeFromStreams';
 
@@ -115,8 +113,7 @@ async function deleteItem(
     if (safety === undefined)
       throw new BackupError('internal', `Stream ${stream} has no folder for its safety backup.`);
     const found = await withApi({ settings, server }, ctx.signal, async (api) => {
-      if (followsReplicaChange && api.clustered)
-        await awaitSettled(api, stream, { signal: ctx.signal, slots: new Semaphore(maxConcurrentApiRequests) });
+      if (followsReplicaChange && api.clustered) await assertSettles(api, stream, { signal: ctx.signal });
       const info = await api.findStream(stream);
       const current = info && consumer !== undefined ? await api.findConsumer(stream, consumer) : info;
       if (info === undefined || current === undefined) return undefined;

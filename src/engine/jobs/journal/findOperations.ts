@@ -13,7 +13,7 @@ import { removeEndedRuns } from './recordedRun';
 
 /** An operation that has a record in a backup location. */
 export interface UnfinishedOperation extends OperationRecord {
-  /** Absolute path of the record's folder. */
+  /** Absolute path of the record's folder. Empty for a restore that is known only from the mark of its stream. */
   folder: string;
   /** True while a process is still working on the operation. */
   isRunning: boolean;
@@ -28,6 +28,10 @@ export interface FoundOperations {
   operations: UnfinishedOperation[];
   /** One error for each record that cannot be read. */
   problems: BackupError[];
+}
+
+export function hasRecord({ folder }: UnfinishedOperation): boolean {
+  return folder !== '';
 }
 
 const maxRecordBytes = 16 * 1024 * 1024;

@@ -1,8 +1,9 @@
 import { describeTemporaryValues } from '../../config/fields/temporaryValue';
 import type { StreamInfo } from '../../model';
 import type { Advice } from '../../nextStep';
-import { findInterruptedUploads, findOperations, type UnfinishedOperation } from './findOperations';
+import { findInterruptedUploads, findOperations, hasRecord, type UnfinishedOperation } from './findOperations';
 import { resolutionsOf } from './resolutionsOf';
+import { findUnfinishedRestoreError } from './unfinishedRestores';
 
 const operationNouns = { replace: 'replacement', merge: 'merge', delete: 'deletion', restore: 'restore' };
 
@@ -49,15 +50,19 @@ export async function findTemporaryLimitWarnings(
   streams: readonly StreamInfo[],
 ): Promise<Map<string, Required<Advice>>> {
   const warnings = new Map<string, Required<Advice>>();
+  const advise = (stream: string, text: string) =>
+    warnings.set(stream, { text, steps: [{ kind: 'resolve', stream, resolution: 'finish', location }] });
+  // A server before 2.10 stores no mark.
   for (const { stream, limits = [] } of await findInterruptedUploads(location, context)) {
     const live = streams.find(({ config }) => config.name === stream);
     const saved = limits.filter(({ field, relaxed }) => live?.config[field] === relaxed);
     if (saved.length === 0) continue;
     const problem = `The backup of stream ${stream} has ${describeTemporaryValues(saved)}, because a restore of that stream did not finish.`;
-    warnings.set(stream, {
-      text: `${problem} Finish that restore, then back it up again.`,
-      steps: [{ kind: 'resolve', stream, resolution: 'finish', location }],
-    });
+    advise(stream, `${problem} Finish that restore, then back it up again.`);
+  }
+  for (const { config } of streams) {
+    const error = findUnfinishedRestoreError(config);
+    if (error !== undefined) advise(config.name, `${error.message} The backup has the stream's own values.`);
   }
   return warnings;
 }
@@ -72,6 +77,8 @@ export function describeOperation(operation: UnfinishedOperation): string {
       ? 'repair'
       : operationNouns[kind];
   const subject = `The ${noun} of stream ${stream} in ${context}`;
+  if (!hasRecord(operation))
+    return `${subject} is in progress elsewhere, or did not finish.${limits.length === 0 ? '' : ` The stream has ${describeTemporaryValues(limits)}.`}`;
   if (isRunning) return `${subject} has been in progress since ${started}.`;
   const limitNote = limits.length === 0 ? '' : ` The stream may have ${describeTemporaryValues(limits)}.`;
   const opening = `${subject}, started at ${started}, did not finish.${limitNote}`;

@@ -46,6 +46,7 @@ export async function saveUnverifiedCopy(
                   folder,
                   encryption,
                   configBeforePause,
+                  isPutBack: true,
                   noConsumers: false,
                   idleTimeoutMs: defaultIdleTimeoutMs,
                   ...sizes,

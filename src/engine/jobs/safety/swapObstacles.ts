@@ -4,14 +4,7 @@ import { subjectsOverlap } from '../../config/names/subjects';
 import { tierNameOf } from '../../config/verdict/server/accountRules';
 import { reservationOf } from '../../config/verdict/server/accountStreams';
 import { isBackupError, toBackupError } from '../../errors';
-import type {
-  AccountInfo,
-  AccountLimits,
-  ConsumerSnapshot,
-  JsonObject,
-  StreamConfig,
-  StreamListing,
-} from '../../model';
+import type { AccountInfo, AccountLimits, ConsumerConfig, JsonObject, StreamConfig, StreamListing } from '../../model';
 import { isOutOfSpace, requestExpectingRejection } from '../../nats/api/apiRequest';
 import { assertMayDelete, dryRunReservation, dryRunStream } from '../../nats/api/dryRun';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
@@ -207,13 +200,13 @@ export async function findConsumerObstacle(
   return `nats-server ${api.rules.version} can reset a consumer that is declared during the restore, which then starts again and repeats deliveries`;
 }
 
-/** Returns what keeps a restore from adding a consumer of its own to these, as a noun phrase. */
+/** Returns what keeps an operation from adding a consumer of its own to these, as a noun phrase. */
 export async function findHoldObstacle(
   api: JetStreamApi,
   config: StreamConfig,
-  consumers: readonly ConsumerSnapshot[],
+  consumers: readonly ConsumerConfig[],
 ): Promise<string | undefined> {
-  const { length: count } = consumers.filter((each) => !isSourcingConsumer(each.config));
+  const { length: count } = consumers.filter((each) => !isSourcingConsumer(each));
   const isReached = (limit: unknown) => Number(limit) > 0 && count >= Number(limit);
   if (isReached(config.max_consumers)) return 'its max_consumers, which leaves no room for a temporary consumer,';
   const account = await orDenial(api.accountInfo());

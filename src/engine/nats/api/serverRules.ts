@@ -114,6 +114,8 @@ export interface ServerRules {
    * retention of its consumers until a restart. Before 2.15, those replicas drop messages only rarely, on a busy machine.
    */
   limitsRetentionProtectsReplicas: boolean;
+  /** Whether a new replica of a stream with `discard` "new" stores all of the log, although that exceeds a size limit (2.14+). */
+  replayIgnoresDiscardNew: boolean;
   /**
    * Whether the meta leader takes a stream's consumers along when it changes the stream's replicas (2.15+). Older servers reassign
    * them at once, so that a consumer can lose its state, and a concurrent update of it can be lost.
@@ -286,6 +288,7 @@ function buildRules(version: string): ServerRules {
     scaleUpKeepsPositions: isVersionAtLeast(11),
     newReplicasDropInterestMessages: isVersionAtLeast(15),
     limitsRetentionProtectsReplicas: isVersionAtLeast(12),
+    replayIgnoresDiscardNew: isVersionAtLeast(14),
     coordinatesReplicaChanges: isVersionAtLeast(15),
     backlogsShowShortLeader: isVersionAtLeast(14),
     placementAvoidsSilentServers: isVersionAtLeast(14, 11),

@@ -1,7 +1,6 @@
 import { endOfFirstBlock } from '../../archive/s2/firstBlock';
 import { replaceArchivedConfig } from '../../archive/replaceArchivedConfig';
-import { withoutApplyMark } from '../../config/fields/applyMark';
-import type { StreamConfig } from '../../model';
+import { toSavedConfig } from '../../config/fields/marks';
 import { serverRules } from '../../nats/api/serverRules';
 import { takeSnapshot, type SnapshotSink } from '../../nats/stream/snapshot';
 import type { TransferConnectionPool } from '../threads/transferConnectionPool';
@@ -14,18 +13,16 @@ export async function receiveSnapshot(
   sink: SnapshotSink,
   signal: AbortSignal,
 ): Promise<void> {
-  const target = withOwnConfig(sink, task.configBeforePause && withoutApplyMark(task.configBeforePause));
+  const target = withOwnConfig(sink, task);
   await connections.use(task.settings, signal, (connection) =>
     takeSnapshot(connection, serverRules(task.serverVersion), task, target, signal),
   );
 }
 
-/**
- * Returns a sink that receives the user's configuration instead of a temporary one.
- *
- * @param config Replaces the configuration in the server's reply and in the archive.
- */
-function withOwnConfig(sink: SnapshotSink, config: StreamConfig | undefined): SnapshotSink {
+/** Returns a sink that receives the user's configuration instead of a temporary one. That of a paused stream replaces the one in the archive too. */
+function withOwnConfig(sink: SnapshotSink, task: BackupTask | UnverifiedSnapshotTask): SnapshotSink {
+  const { configBeforePause, isPutBack } = task;
+  const config = configBeforePause && toSavedConfig(configBeforePause, isPutBack);
   let head: Buffer | undefined = Buffer.alloc(0);
   return {
     failed: sink.failed,
@@ -35,7 +32,7 @@ function withOwnConfig(sink: SnapshotSink, config: StreamConfig | undefined): Sn
     get room() {
       return sink.room;
     },
-    announce: ({ config: live, state }) => sink.announce({ config: config ?? withoutApplyMark(live), state }),
+    announce: ({ config: live, state }) => sink.announce({ config: config ?? toSavedConfig(live, isPutBack), state }),
     chunk(bytes) {
       if (head === undefined || config === undefined) return sink.chunk(bytes);
       head = Buffer.concat([head, bytes]);

@@ -11,7 +11,7 @@ import { writeBackupJson } from '../../backupSet/read/backupJson';
 import { openArchiveFile } from '../../backupSet/write/openArchiveFile';
 import { readOwnFile } from '../../encryption/encryptedFile';
 import { createKeyForFile } from '../../encryption/fileKeys';
-import { withoutApplyMark } from '../../config/fields/applyMark';
+import { toSavedConfig } from '../../config/fields/marks';
 import { BackupError } from '../../errors';
 import type { ArchiveSummary, Checkpoint, StoredSequences } from '../../model';
 import { readNames } from '../../nats/api/pages';
@@ -129,7 +129,7 @@ export async function writeStreamArchive(
   // An increment has no other source for the byte count. Server 2.9.10 seems to let it wrap below zero after purges.
   if (parent !== undefined && !Number.isSafeInteger(moment.state.bytes))
     throw new Declined('The server reports an invalid size for the stream.');
-  const config = withoutApplyMark(moment.config);
+  const config = toSavedConfig(moment.config, task.isPutBack);
   const earlierEntries = parent?.entries && {
     entries: parent.entries,
     ranges: clipRanges(moment.ranges, 0, after),

@@ -41,6 +41,8 @@ export interface BackupTask extends SnapshotRequest {
   folder: string;
   /** The configuration to save instead of the server's, if the caller has paused the stream's intake. */
   configBeforePause?: StreamConfig | undefined;
+  /** See `toSavedConfig`. Default: false. */
+  isPutBack?: boolean;
   /** Size of the stream in bytes, for progress reporting. */
   expectedBytes: number;
   /**
@@ -76,7 +78,7 @@ export interface BackupTaskResult {
 export interface UnverifiedSnapshotTask
   extends
     SnapshotRequest,
-    Pick<BackupTask, 'settings' | 'serverVersion' | 'folder' | 'encryption' | 'configBeforePause'> {
+    Pick<BackupTask, 'settings' | 'serverVersion' | 'folder' | 'encryption' | 'configBeforePause' | 'isPutBack'> {
   kind: 'unverifiedSnapshot';
 }
 

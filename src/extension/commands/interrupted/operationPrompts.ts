@@ -7,6 +7,7 @@ import {
   mayHaveLeftStreamClosed,
   resolutionsOf,
   type Resolution,
+  type ResolutionPlan,
   type ResolutionPlans,
   type UnfinishedOperation,
 } from '../../../engine';
@@ -160,19 +161,25 @@ export class OperationPrompts {
     else if (choice !== undefined) await this.resolve(context, operations, choice);
   }
 
-  /** Acts on the fences of a context, whose operations are plain restores or have run on another machine. */
+  /** Acts on the fences and marks of a context, whose operations are plain restores or have run on another machine. */
   private async resolveWithoutRecord(context: string, streams: string[] | undefined): Promise<void> {
     const { finished, discarded, obstacles, reserved } = await promptToFinish(this.services, context, { streams });
     const isReopened = (name: string) =>
       (streams?.includes(name) ?? true) && !obstacles.has(name) && !reserved.has(name);
-    this.operations.recordReopening(context, this.operations.listUnrecordedStreams(context).filter(isReopened));
-    if (finished.length + discarded.length + obstacles.size + reserved.size === 0)
-      return this.notifier.info(t('There are no unfinished operations.'));
+    const reopened = this.operations.listUnrecordedStreams(context).filter(isReopened);
+    this.operations.recordReopening(context, reopened);
     for (const { text } of obstacles.values()) this.notifier.warn(text);
-    if (reserved.size === 0) return;
-    const repairs = createStepActions([{ steps: [{ kind: 'repair', streams: [...reserved.keys()] }] }], context);
-    const text = [...reserved.values()].map((advice) => advice.text).join(' ');
-    this.notifier.warn(text, ...repairs, createRestoreAgainAction(context));
+    if (reserved.size > 0) {
+      const repairs = createStepActions([{ steps: [{ kind: 'repair', streams: [...reserved.keys()] }] }], context);
+      const text = [...reserved.values()].map((advice) => advice.text).join(' ');
+      this.notifier.warn(text, ...repairs, createRestoreAgainAction(context));
+    }
+    const plans = await this.operations.planUnrecorded(context, streams, finished.length > 0 ? reopened : []);
+    if (plans.length > 0) {
+      this.writes.assertWritable(context);
+      await this.confirmAndResolve(context, { plans, problems: [] }, 'finish');
+    } else if (finished.length + discarded.length + obstacles.size + reserved.size === 0)
+      this.notifier.info(t('There are no unfinished operations.'));
   }
 
   private async dismiss(operation: UnfinishedOperation): Promise<void> {
@@ -287,10 +294,14 @@ function describeDeletions({ plans }: ResolutionPlans) {
   const deleted = plans
     .flatMap(({ deletesStream, operation }) => (deletesStream ? operation.stream : []))
     .sort(compareNames);
-  const trimmed = streams.filter((stream) => !deleted.includes(stream));
+  const select = (test: (plan: ResolutionPlan) => boolean | undefined) =>
+    streams.filter((stream) => plans.some((plan) => plan.operation.stream === stream && test(plan)));
+  const trimmed = select(({ limitReset }) => limitReset?.removesMessages);
+  const unproven = select(({ mayBeRunning }) => mayBeRunning);
   const effects = [
     ...(deleted.length > 0 ? [t('{0} will be deleted.', joinFirstStreams(deleted, maxNames))] : []),
     ...(trimmed.length > 0 ? [t('{0} may lose the oldest messages.', joinFirstStreams(trimmed, maxNames))] : []),
+    ...(unproven.length > 0 ? [t('The restore of {0} must have ended.', joinFirstStreams(unproven, maxNames))] : []),
   ];
   return { effects, stream: streams.length === 1 ? streams[0] : undefined };
 }

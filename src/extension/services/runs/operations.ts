@@ -7,6 +7,7 @@ import {
   listClosedStreams,
   mayHaveLeftStreamClosed,
   planResolutions,
+  planUnrecordedRestores,
   resolveOperations,
   toStreamResolutions,
   listStreamsToConfirm,
@@ -143,6 +144,14 @@ export class Operations implements Disposable {
     );
   }
 
+  /** Plans to finish the restores of a context that have left a mark, but no record here. */
+  async planUnrecorded(context: string, streams: string[] | undefined, abandoned: string[]): Promise<ResolutionPlan[]> {
+    const title = t('Checking {0} for unfinished operations', context);
+    return await this.transfers.run(context, { title }, (target, ctx) =>
+      planUnrecordedRestores({ ...target, streams, abandoned }, ctx),
+    );
+  }
+
   /**
    * Applies plans that the user has confirmed.
    *
@@ -151,10 +160,11 @@ export class Operations implements Disposable {
   async resolve({ context }: WritePermit, plans: readonly ResolutionPlan[]): Promise<StreamResolution[]> {
     const streams = formatStreamNameOrCount(plans.map(({ operation }) => operation.stream));
     const title = t('Resolving the operation on {0} in {1}', streams, context);
-    const safetyFolder = locationOf(plans[0]!.operation);
+    const { operation: first } = plans[0]!;
+    const location = first.folder === '' ? {} : { safetyFolder: locationOf(first) };
     try {
       const outcomes = await this.transfers.run(context, { title }, (target, ctx) =>
-        resolveOperations({ ...target, safetyFolder, confirmed: listStreamsToConfirm(plans) }, plans, ctx),
+        resolveOperations({ ...target, ...location, confirmed: listStreamsToConfirm(plans) }, plans, ctx),
       );
       const results = toStreamResolutions(outcomes);
       this.recordReopening(

@@ -16,6 +16,7 @@ const recoveryStatusLabels: Readonly<Record<StreamStatus, string>> = {
   noLeader: t('unavailable, no leader'),
   shortReplica: t('short replica'),
   paused: t('rejects publishers'),
+  unfinishedRestore: t('unfinished restore'),
   consumerAhead: t('consumer skips messages'),
   positionsToRestore: t('positions to restore'),
   noFreeServer: t('available, no spare server'),

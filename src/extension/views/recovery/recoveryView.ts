@@ -89,17 +89,20 @@ function updateContextKey(shown: ShownRecovery | undefined): void {
 /** Returns a row for each context that has unfinished operations, for each loaded stream, and for each record that cannot be read. */
 function buildOperationRows(operations: Operations, shown: ShownRecovery | undefined): Row[] {
   const { interrupted, problems } = operations;
-  const closed =
-    shown?.report?.closedStreams
-      ?.filter(({ name }) => !operations.isRunning(shown.context, name))
-      .map(({ name, text, steps = [] }) => {
-        // A loaded stream has no operation to resolve. A restore opens it.
-        const [opening] = toStepButtons(
-          steps.filter(({ kind }) => kind === 'restore'),
-          shown.context,
-        );
-        return { context: shown.context, stream: name, text, opening };
-      }) ?? [];
+  const { context: shownContext = '', report } = shown ?? {};
+  const marked = report?.streams.flatMap((each) =>
+    each.unfinishedRestore ? { ...each.unfinishedRestore, name: each.name } : [],
+  );
+  const closed = [...(report?.closedStreams ?? []), ...(marked ?? [])]
+    .filter(({ name: stream }) => !operations.isRunning(shownContext, stream))
+    .map(({ name: stream, text, steps = [] }) => {
+      // A loaded stream has no operation to resolve. A restore opens it.
+      const [opening] = toStepButtons(
+        steps.filter(({ kind }) => kind === 'restore'),
+        shownContext,
+      );
+      return { context: shownContext, stream, text, opening };
+    });
   const recorded = interrupted.map((operation) => ({ ...operation, text: describeOperation(operation) }));
   const contexts = Map.groupBy([...closed.filter(({ opening }) => !opening), ...recorded], ({ context }) => context);
   return [

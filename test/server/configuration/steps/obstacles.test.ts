@@ -82,6 +82,16 @@ describe('the steps of an apply @quick', () => {
     assert.match(rejectionsOf(plan), /keep its max_bytes until the last step/);
   });
 
+  it('are refused if a size limit would evict the backlog on the new replicas', async () => {
+    const stream = { name: 'LIMITED', retention: 'interest', num_replicas: 2, max_msgs: 10 };
+    await runs.change(stream);
+    assert.match(
+      rejectionsOf(await runs.plan({ ...stream, placement })),
+      /could lose its backlog if it moved with max_msgs/,
+    );
+    assert.equal(rejectionsOf(await runs.plan({ ...stream, placement, max_msgs: -1 })), '');
+  });
+
   it('have a warning, but are not refused, if a stream needs more replicas than servers are online', async () => {
     const isWarned = async (config: StreamConfig) => {
       const plan = await runs.plan(config);

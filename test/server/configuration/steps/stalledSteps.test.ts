@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { connect, type NatsConnection, type StreamInfo } from 'nats';
-import { useConfigurationTool } from '../../../support/cli/useConfigurationTool';
+import { findPrintedCommand, useConfigurationTool } from '../../../support/cli/useConfigurationTool';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
 import { newestVersion } from '../../../support/servers/tools';
 import { eventually } from '../../../support/eventually';
@@ -19,7 +19,7 @@ describe('steps that stall on a server which the plan did not know to be down', 
     await cluster.stop();
   });
 
-  it('name that server, and can be canceled as the error advises', async () => {
+  it('name that server, and can be undone without it after either run', async () => {
     const names = ['MOVED', 'SCALED'];
     const write = (changes: Record<string, object> = {}) => {
       for (const name of names) {
@@ -41,9 +41,12 @@ describe('steps that stall on a server which the plan did not know to be down', 
     const { out, log } = await tool.run(3, 'apply', 'nats', '--update-streams', '--yes', ...confirm);
     assert.match(out + log, /SCALED rejects its publishers.*if they are down: n3/);
     assert.match(out + log, /MOVED rejects its publishers.*if they are down: n3.*CANCEL_MOVE\.MOVED/);
+    assert.match(findPrintedCommand(out), /apply \S+undo/);
+    const second = await tool.run(3, 'apply', 'nats', '--update-streams', '--yes', ...confirm);
+    assert.match(second.out + second.log, /SCALED rejects its publishers until you undo/);
     await requestApi(client, 'STREAM.CANCEL_MOVE.MOVED');
+    await tool.runInShell(`${findPrintedCommand(second.out)} --yes ${confirm.join(' ')}`);
     write();
-    await tool.apply(0, ...confirm);
     await tool.run(0, 'drift', 'nats');
     for (const name of names)
       assert.equal((await requestApi<StreamInfo>(client, `STREAM.INFO.${name}`)).state.messages, 1);

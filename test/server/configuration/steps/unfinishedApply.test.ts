@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { withApplyMark } from '../../../../src/engine/config/fields/applyMark';
+import { withApplyMark } from '../../../../src/engine/config/fields/marks';
 import { useTool } from '../../../support/engine/useTool';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { newestVersion } from '../../../support/servers/tools';

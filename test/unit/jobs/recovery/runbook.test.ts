@@ -333,6 +333,7 @@ describe('buildRunbook', () => {
       createStream('n1 n2', { shortReplicas: [{ server: 'n2', missingMessages: 1, ledConsumers: [] }] }),
     ],
     paused: [undefined, createStream('n1', { isPaused: true, ...withBackup })],
+    unfinishedRestore: [undefined, createStream('n1', { unfinishedRestore: { text: '' }, ...withBackup })],
     consumerAhead: [
       'moveConsumers',
       createStream('n1', { consumersAhead: [{ name: 'C', deliveredSeq: '100', lastSeq: '30', remedy: 'move' }] }),

@@ -18,7 +18,7 @@ export const accountRules: readonly ConfigurationRule[] = [checkMaxStreamBytes, 
 export const accountCreateRules: readonly ConfigurationRule[] = [checkReplicaTier, checkStreamCount];
 
 /** Returns the account limits for streams with this replica count, or undefined if they are unknown. */
-function limitsForReplicas({ account }: RuleContext, replicas: bigint): AccountLimits | undefined {
+export function limitsForReplicas({ account }: RuleContext, replicas: bigint): AccountLimits | undefined {
   return account?.tiers === undefined ? account?.limits : account.tiers[tierNameOf(replicas)];
 }
 

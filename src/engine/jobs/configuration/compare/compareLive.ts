@@ -13,6 +13,7 @@ import { throwIfAborted } from '../../../util/async/abort';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../util/async/inParallel';
 import { findClosedStreamError, listClosedStreams } from '../../journal/closedStreams';
+import { findUnfinishedRestoreError } from '../../journal/unfinishedRestores';
 import type { OperationContext } from '../../run/operationContext';
 import { listUnavailableStreams } from '../../server/findAssignedStream';
 import { ServerWatch } from '../../server/serverWatch';
@@ -78,6 +79,10 @@ export async function compareConfiguration(
     const scope = await determineScope(source, requested !== undefined);
     const names = streams ?? (scope.streams ? undefined : left.map(({ stream }) => stream));
     const listed = names === undefined ? await readAllStreams(api) : await readNamedStreams(api, names, ctx.signal);
+    for (const { config } of listed.streams) {
+      const error = findUnfinishedRestoreError(config);
+      if (error !== undefined) listed.errors.set(config.name, error);
+    }
     const withConsumers = new Set(left.flatMap((each) => (each.kind === 'consumer' ? [each.stream] : [])));
     const live = await readLiveAccount(api, listed, (stream) => scope.consumers || withConsumers.has(stream), ctx);
     const serverProblems = listServerProblems(live, request);

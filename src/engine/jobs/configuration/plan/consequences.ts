@@ -1,4 +1,4 @@
-import { withoutApplyMark } from '../../../config/fields/applyMark';
+import { withoutApplyMark } from '../../../config/fields/marks';
 import { effectiveFiltersOf } from '../../../config/fields/consumerSettings';
 import { isSameValue } from '../../../config/fields/differences';
 import { sourceIdOf } from '../../../config/fields/sourceId';

@@ -1,4 +1,4 @@
-import { withoutApplyMark } from '../../../config/fields/applyMark';
+import { hasApplyMark, withoutApplyMark } from '../../../config/fields/marks';
 import { effectiveFiltersOf } from '../../../config/fields/consumerSettings';
 import { filtersOverlap } from '../../../config/names/subjects';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
@@ -16,6 +16,7 @@ import { inParallel } from '../../../util/async/inParallel';
 import { maxBigint, minBigint } from '../../../util/bigintBounds';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { countOf, formatBytes, formatDuration, groupDigits } from '../../../util/text/format';
+import { listLiftedLimits } from '../../steps/sizeLimits';
 import { countPassedJobs } from './countPassedJobs';
 import { differsFromLive, type DeletionItem, type PlannedConfiguration } from './plan';
 import { findInterestLoss, hasLastingInterest, needsAllMessages, StreamInterest } from './streamInterest';
@@ -221,8 +222,11 @@ export async function countMessagesAtRisk(
   const { version } = api.rules;
   if (info.state.messages === 0) return undefined;
   const before = withStreamDefaults(withoutApplyMark(info.config), version);
+  // The sweep of an apply removes the excess before it sets a lifted limit back, unless that limit would have done so anyway.
+  const lifted = hasApplyMark(info.config) ? listLiftedLimits(info.config) : [];
+  const unchanged = lifted.filter(({ field, planned }) => Number(desired[field]) >= Number(planned));
   const after = predictStoredStream(
-    desired,
+    { ...desired, ...Object.fromEntries(unchanged.map(({ field }) => [field, -1])) },
     { version, clustered: false, streams: new AccountStreams() },
     false,
   ).config;

@@ -8,7 +8,7 @@ import type { PlannedChange, PlannedDeletion, RestoreConfigurationResult } from 
 import type { StreamSelection } from '../../../util/streamSelection';
 import type { KnownServer } from '../../server/knownServer';
 import type { ConfigurationSourceRequest } from '../read/readSource';
-import type { StreamFacts } from '../steps/step';
+import type { StreamFacts } from '../../steps/step';
 import type { OutgoingConfiguration } from './sendingOrder';
 
 export interface ConfigurationRequest extends ConfigurationSourceRequest {

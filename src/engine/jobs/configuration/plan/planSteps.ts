@@ -1,6 +1,7 @@
-import { closedSubjectOf, withoutApplyMark } from '../../../config/fields/applyMark';
+import { closedSubjectOf, isUndoable, listTemporaryFields, withoutApplyMark } from '../../../config/fields/marks';
 import { hasWrongReplicas } from '../../../config/fields/consumerSettings';
 import { mirrorAndSourcesOf } from '../../../config/names/origins';
+import { limitsForReplicas } from '../../../config/verdict/server/accountRules';
 import { evaluateStreamUpdate } from '../../../config/verdict/evaluateConfiguration';
 import { BackupError, toPlainError } from '../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../model';
@@ -8,10 +9,10 @@ import { serverRules } from '../../../nats/api/serverRules';
 import { isKnownToBeDown, surveyServers, type ServerSurvey } from '../../../nats/cluster/replicaHealth';
 import { groupYielding, mapYielding } from '../../../util/async/eventLoopYielder';
 import { joinNames } from '../../../util/text/format';
-import { describeSteps } from '../steps/describeSteps';
-import { listSteps, pausesPublishers } from '../steps/listSteps';
-import { isRequiredWait, replicasOf, type Step, type StreamChange, type StreamFacts } from '../steps/step';
-import { findMissingInterest } from '../steps/updateSteps';
+import { describeSteps } from '../../steps/describeSteps';
+import { listSteps, pausesPublishers } from '../../steps/listSteps';
+import { isRequiredWait, replicasOf, type Step, type StreamChange, type StreamFacts } from '../../steps/step';
+import { findMissingInterest } from '../../steps/updateSteps';
 import { isSent, toRefusedItem, type PlannedConfiguration } from './plan';
 import type { PlannedServer } from './planner';
 import type { PlanAccount } from './readPlanAccount';
@@ -44,7 +45,7 @@ export async function planSteps(
     const sent = items.filter(isSent);
     const [first] = sent;
     if (first === undefined || sent.some(({ change }) => change.recreation === 'planned')) return;
-    const facts = readFacts(stream, account, server, servers);
+    const facts = readFacts(first, account, server, servers);
     const change = toStreamChange(sent, facts);
     const steps = listSteps(change);
     const obstacle =
@@ -55,7 +56,7 @@ export async function planSteps(
       findWaitObstacle(stream, steps, account, servers, clusters) ??
       findLimitObstacle(change, steps, server);
     if (obstacle !== undefined) {
-      const error = new BackupError('notSupported', `Stream ${stream} cannot be changed safely. ${obstacle}`);
+      const error = new BackupError('notSupported', `${describeRefusal(stream, change.live)} ${obstacle}`);
       refused.push(...sent.map((item) => toRefusedItem(item, toPlainError(error))));
       return;
     }
@@ -68,16 +69,35 @@ export async function planSteps(
   return { items: planned.map((item) => revised.get(item) ?? item), refused };
 }
 
+function describeRefusal(stream: string, live: StreamConfig | undefined): string {
+  return live && isUndoable(live) && listTemporaryFields(live).includes('subjects')
+    ? `Stream ${stream} rejects its publishers until you undo its unfinished update, which cannot be finished now.`
+    : `Stream ${stream} cannot be changed safely.`;
+}
+
 function isRefusedConsumer({ change }: PlannedConfiguration): boolean {
   return change.kind === 'consumer' && change.action === 'refused';
 }
 
-function readFacts(stream: string, account: PlanAccount, server: PlannedServer, { down }: ServerSurvey): StreamFacts {
+/** @param item The stream's own item, if the plan sends that. */
+function readFacts(
+  item: PlannedConfiguration,
+  account: PlanAccount,
+  server: PlannedServer,
+  { down }: ServerSurvey,
+): StreamFacts {
+  const { stream } = item.change;
+  // The steps can pass through the tiers of both configurations.
+  const tiers = [item.live, item.wanted].map((config) =>
+    limitsForReplicas(server, BigInt(Number(config?.num_replicas) || 1)),
+  );
   const info = account.streams.get(stream);
   const closed = { name: stream, subjects: [closedSubjectOf(stream)] };
   return {
     liveConsumers: [...(account.consumers.get(stream)?.values() ?? [])],
     hasEphemeralConsumers: account.ephemeral.get(stream)?.some(({ durable_name: name }) => !name) === true,
+    canHold: account.holdable.has(stream),
+    isMaxBytesRequired: tiers.some((limits) => limits?.maxBytesRequired),
     version: server.version,
     clustered: server.clustered,
     unsettled: info && findEarlierChange(info),
@@ -124,7 +144,7 @@ function findPauseObstacle({ live, canClose }: StreamChange, steps: readonly Ste
   if (canClose && mirrorAndSourcesOf(live).length === 0) return undefined;
   return (
     'It needs limits retention until its new replicas are ready, and its size limit could remove the backlog meanwhile. ' +
-    `${canClose ? 'A mirror or sourcing stream cannot be paused.' : 'It cannot be paused, because another stream listens on "*".'} ` +
+    `${canClose ? 'A mirror or sourcing stream cannot be paused, and that limit cannot be lifted.' : 'It cannot be paused, because another stream listens on "*".'} ` +
     'Remove the size limit in one apply, make this change in the next, and then set the limit again.'
   );
 }

@@ -1,6 +1,6 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import { withoutAddedStarts } from '../../../config/fields/addedStarts';
-import { withoutApplyMark } from '../../../config/fields/applyMark';
+import { withoutApplyMark } from '../../../config/fields/marks';
 import { assertFieldSpelling } from '../../../config/fields/overrides';
 import { mergeChange } from '../../../config/text/mergeChange';
 import { BackupError } from '../../../errors';

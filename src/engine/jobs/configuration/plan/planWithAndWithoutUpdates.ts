@@ -1,5 +1,5 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
-import { withoutApplyMark } from '../../../config/fields/applyMark';
+import { withoutMark } from '../../../config/fields/marks';
 import { withLiveInbox } from '../../../config/fields/withLiveInbox';
 import { withWildcardFilter } from '../../../config/fields/withWildcardFilter';
 import { entityKey } from '../../../config/names/entityKey';
@@ -85,6 +85,6 @@ function withLiveValues(source: SourceConfiguration, account: PlanAccount, versi
   const live = findLiveConfig(account, source);
   // The NATS CLI can have saved the source during an apply.
   return source.kind === 'consumer'
-    ? { ...source, config: withWildcardFilter(withLiveInbox(withoutApplyMark(source.config), live), live, version) }
-    : { ...source, config: withLiveSpelling(withoutApplyMark(source.config), live) };
+    ? { ...source, config: withWildcardFilter(withLiveInbox(withoutMark(source.config), live), live, version) }
+    : { ...source, config: withLiveSpelling(withoutMark(source.config), live) };
 }

@@ -1,5 +1,5 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
-import { hasApplyMark, withoutApplyMark } from '../../../config/fields/applyMark';
+import { hasApplyMark, withoutApplyMark } from '../../../config/fields/marks';
 import { entityKey } from '../../../config/names/entityKey';
 import { originStreamNamesOf, relatedStreamName } from '../../../config/names/origins';
 import { compareWithServer } from '../../../config/verdict/compareWithServer';
@@ -16,9 +16,12 @@ import type { FieldChange, JudgedBy, PlanAction, PlannedChange } from '../../../
 import { throwIfAborted } from '../../../util/async/abort';
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
+import { findUnfinishedRestoreError } from '../../journal/unfinishedRestores';
+import { findLimitedValues } from '../../steps/findLimitedValues';
 import { findLiveConfig } from '../read/liveAccount';
 import { publishedCommandError } from './commandChecks';
 import { describeConsequences } from './consequences';
+import { findMoveError } from './findMoveError';
 import { describeStartRemoval } from './obsoleteStarts';
 import type { PlannedConfiguration } from './plan';
 import type { PlanAccount } from './readPlanAccount';
@@ -48,6 +51,8 @@ export class Planner {
   private readonly consumers: Map<string, Map<string, ConsumerConfig>>;
   /** Names of the streams that the items planned so far create or update. */
   private readonly changedStreams = new Set<string>();
+  /** The configurations to which the plan updates existing consumers, by {@link entityKey}. */
+  private updatedConsumers = new Map<string, JsonObject>();
 
   /**
    * Creates a planner that starts from the live server state.
@@ -77,6 +82,8 @@ export class Planner {
   ): Promise<PlannedConfiguration[]> {
     const yielder = new EventLoopYielder();
     const planned: PlannedConfiguration[] = [];
+    const updated = updateStreams ? sources.filter((each) => each.kind === 'consumer' && !this.refused.has(each)) : [];
+    this.updatedConsumers = new Map(updated.map((each) => [entityKey(each), each.config]));
     for (const { source } of await sortIntoSendingOrder(
       sources.map((source) => this.toOutgoingConfiguration(source)),
     )) {
@@ -155,8 +162,11 @@ export class Planner {
     const isOnlyUnfinished =
       hasApplyMark(live) && !compareWithServer(source.kind, withoutApplyMark(live), source.config, server).needsUpdate;
     const action = updateStreams || isOnlyUnfinished ? 'update' : 'differs';
-    const update = this.createItemUnlessRejected(source, createItem, action, changes, server);
-    const { recreation } = this.server;
+    const hazard = source.kind === 'stream' && updateStreams ? findMoveError(live, wanted, server) : undefined;
+    const update = hazard
+      ? createItem('refused', changes, hazard.error)
+      : this.createItemUnlessRejected(source, createItem, action, changes, server);
+    const recreation = hazard?.canRecreate === false ? undefined : this.server.recreation;
     if (update.change.action !== 'refused' || recreation === undefined) return this.withConsequences(update, server);
     const lifted = compareWithServer(source.kind, live, source.config, { ...server, recreates: true });
     const recreated = this.createItemUnlessRejected(source, createItem, action, lifted.changes, server);
@@ -247,7 +257,10 @@ export class Planner {
   private findReadError(source: SourceConfiguration): BackupError | undefined {
     const { streams, consumers, consumer } = this.live.readErrors;
     const streamError = streams.get(source.stream);
-    if (streamError !== undefined || source.kind === 'stream') return streamError;
+    // The consumers of an unfinished restore may be applied, because it needs them.
+    if (source.kind === 'stream')
+      return streamError ?? findUnfinishedRestoreError(this.live.streams.get(source.stream)?.config);
+    if (streamError !== undefined) return streamError;
     return consumers.get(source.stream) ?? consumer.get(entityKey(source));
   }
 
@@ -280,8 +293,13 @@ export class Planner {
 
   private buildRuleContext(source: SourceConfiguration): RuleContext {
     if (source.kind === 'stream') {
+      // The step `limitConsumers` gives consumers their new values before the stream gets its `consumer_limits`.
+      const withNewValues = ([consumer, live]: [string, ConsumerConfig]): ConsumerConfig => {
+        const wanted = this.updatedConsumers.get(entityKey({ stream: source.stream, consumer }));
+        return { ...live, ...(wanted && findLimitedValues(live, wanted, source.config)) };
+      };
       const consumers = [
-        ...this.consumersOf(source.stream).values(),
+        ...[...this.consumersOf(source.stream)].map(withNewValues),
         ...(this.live.ephemeral.get(source.stream) ?? []),
       ];
       return { ...this.server, ...this.validationFor(source), consumers };

@@ -1,15 +1,16 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import type { AddedStart } from '../../../config/fields/addedStarts';
-import { hasApplyMark, withoutApplyMark } from '../../../config/fields/applyMark';
+import { hasApplyMark, withoutApplyMark } from '../../../config/fields/marks';
 import { diffConfigurations, isSameValue } from '../../../config/fields/differences';
 import { parseEntityKey } from '../../../config/names/entityKey';
 import { objectField } from '../../../config/verdict/server/normalForm';
-import type { JsonObject, StreamInfo, StreamListing } from '../../../model';
+import type { JsonObject, StreamConfig, StreamInfo, StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { findMaxReplicas } from '../../../nats/cluster/clusterSize';
 import { inParallel } from '../../../util/async/inParallel';
 import { poll } from '../../../util/async/retry';
 import type { OperationContext } from '../../run/operationContext';
+import { findHoldObstacle } from '../../safety/swapObstacles';
 import { assignedStreamsOf, leaderlessStreamError, listUnavailableStreams } from '../../server/findAssignedStream';
 import { findEarlyOpeningError } from '../../server/loadedStreams';
 import { readLiveAccount, type LiveAccount } from '../read/liveAccount';
@@ -28,6 +29,8 @@ export interface PlanAccount extends LiveAccount {
   obsoleteStarts: ReadonlyMap<string, AddedStart[]>;
   /** The streams whose names and subjects are in use. A later entry replaces an earlier one of its name. */
   assigned: Pick<StreamInfo, 'config'>[];
+  /** The streams whose ephemeral consumers need protection from a change of their retention, and can get it. */
+  holdable: ReadonlySet<string>;
   /** The highest replica count that the cluster has servers for. Undefined if it is unknown, or no source exceeds it. */
   maxReplicas?: number | undefined;
 }
@@ -90,12 +93,31 @@ export async function readPlanAccount(
   return {
     ...live,
     obsoleteStarts,
+    holdable: await findHoldableStreams(api, live, wanted),
     maxReplicas: await findMaxReplicas(api, streams, wanted),
     assigned: [
       ...assignedStreamsOf(listing).map(({ config }) => ({ config: withoutApplyMark(config) })),
       ...swaps.originals,
     ],
   };
+}
+
+async function findHoldableStreams(
+  api: JetStreamApi,
+  live: LiveAccount,
+  wanted: readonly StreamConfig[],
+): Promise<Set<string>> {
+  const holdable = new Set<string>();
+  if (!api.clustered || api.rules.retentionUpdateScalesConsumers) return holdable;
+  const changed = wanted.filter(
+    (config) => config.retention === 'interest' && affectsReplicas(live.streams.get(config.name)?.config, config),
+  );
+  await inParallel(changed, maxConcurrentApiRequests, async ({ name }) => {
+    const consumers = [...(live.consumers.get(name)?.values() ?? []), ...(live.ephemeral.get(name) ?? [])];
+    if (consumers.every((each) => each.durable_name)) return;
+    if ((await findHoldObstacle(api, live.streams.get(name)!.config, consumers)) === undefined) holdable.add(name);
+  });
+  return holdable;
 }
 
 function affectsReplicas(live: JsonObject | undefined, wanted: JsonObject): boolean {

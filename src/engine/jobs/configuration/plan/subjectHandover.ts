@@ -1,4 +1,4 @@
-import { withoutApplyMark } from '../../../config/fields/applyMark';
+import { withoutApplyMark } from '../../../config/fields/marks';
 import { fieldAt } from '../../../config/fields/knownFields';
 import { effectiveSubjects, intersectFilters } from '../../../config/names/subjects';
 import { AccountStreams, subjectConfigOf } from '../../../config/verdict/server/accountStreams';

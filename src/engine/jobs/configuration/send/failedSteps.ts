@@ -1,4 +1,4 @@
-import { listTemporaryFields, withoutApplyMark } from '../../../config/fields/applyMark';
+import { isUnfinishedCreation, listTemporaryFields, withoutApplyMark } from '../../../config/fields/marks';
 import { compareWithServer } from '../../../config/verdict/compareWithServer';
 import { BackupError } from '../../../errors';
 import type { JsonObject } from '../../../model';
@@ -28,7 +28,7 @@ export function withStepState(error: BackupError, { stream, remaining, unfinishe
   const temporary = error.code === 'changedMeanwhile' ? [] : listTemporaryFields(unfinished ?? {});
   const isPaused = temporary.includes('subjects');
   const text = [
-    isPaused ? `Stream ${stream} rejects its publishers until you apply its configuration again.` : [],
+    isPaused ? describePause(stream, unfinished ?? {}) : [],
     withFinalPeriod(error.message),
     remaining.length > 0 ? `The earlier steps have changed ${joinNames(remaining)} of ${stream}.` : [],
     unfinished && !isPaused ? `Apply the same configuration again to finish the steps of ${stream}.` : [],
@@ -38,4 +38,11 @@ export function withStepState(error: BackupError, { stream, remaining, unfinishe
       : [],
   ];
   return new BackupError(error.code, text.flat().join(' '), { ...error, cause: error });
+}
+
+/** The undo comes first, because it needs none of the servers that the steps were to add. */
+function describePause(stream: string, unfinished: JsonObject): string {
+  return isUnfinishedCreation(unfinished)
+    ? `Stream ${stream} rejects its publishers until you apply its configuration again.`
+    : `Stream ${stream} rejects its publishers until you undo the update, or apply it again once its servers are ready.`;
 }

@@ -1,8 +1,7 @@
-import { hasApplyMark, withoutApplyMark } from '../../../config/fields/applyMark';
+import { hasApplyMark, isUnfinishedCreation, withoutApplyMark } from '../../../config/fields/marks';
 import { toUserConfiguration } from '../../../config/text/canonicalJson';
-import { compareWithServer } from '../../../config/verdict/compareWithServer';
 import { dropFieldsUnknownToCluster } from '../../../config/verdict/evaluateConfiguration';
-import { BackupError, isCancelled, messageOf, toBackupError } from '../../../errors';
+import { BackupError, isCancelled, toBackupError } from '../../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../../model';
 import { assertMayUpdate } from '../../../nats/api/dryRun';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
@@ -16,17 +15,16 @@ import { assertStillAsPlanned, type Consent } from '../plan/assertStillAsPlanned
 import { withNeededStarts } from '../plan/obsoleteStarts';
 import type { PlannedConfiguration } from '../plan/plan';
 import { toStreamChange } from '../plan/planSteps';
-import { listSteps } from '../steps/listSteps';
-import { isRequiredWait, replicasOf, type Step } from '../steps/step';
-import { findMissingInterest } from '../steps/updateSteps';
+import { readPatiently } from '../../steps/awaitSettled';
+import { listSteps } from '../../steps/listSteps';
+import { runStep } from '../../steps/runStep';
+import { isRequiredWait, replicasOf, type Step, type WaitStep } from '../../steps/step';
+import { findMissingInterest } from '../../steps/updateSteps';
 import { applyInDependencyOrder } from './applyInDependencyOrder';
-import { awaitSettled } from './awaitSettled';
+import { assertUndisturbed } from './assertUndisturbed';
 import { listRemainingFields, withStepState } from './failedSteps';
 import { sendConsumer, toAppliedChange } from './sendConfiguration';
-import { sweep } from './sweep';
 
-/** Time after which an optional wait ends without progress. A server that is down must not keep a new stream closed. */
-const optionalWaitTimeoutMs = 3000;
 /** Time within which a wait usually ends, which the server's timers for a queue decide. */
 const usualWaitSeconds = 25;
 
@@ -65,7 +63,9 @@ export class StreamRun {
   /** Whether a change was requested for the stream or for the replicas of a consumer. */
   private hasSent = false;
   private hasWaited = false;
-  private sweepWarning: string | undefined;
+  private readonly warnings: string[] = [];
+  /** The values that the step `limitConsumers` has set, by consumer. */
+  private readonly limitedValues = new Map<string | undefined, ConsumerConfig>();
   /** The failure after which no further request is safe. */
   private blocker: BackupError | undefined;
   private preparation: Promise<boolean> | undefined;
@@ -94,9 +94,15 @@ export class StreamRun {
       const recreationError = this.run.recreations.get(own);
       if (recreationError !== undefined) throw recreationError;
       const last = this.steps.findLast(({ kind }) => kind === 'stream');
-      if (this.steps[0] !== last) await this.run.slots.run(() => this.assertCanFinish(own));
-      while (this.steps[0] !== last) await this.runNextStep();
-      this.assertHasInterest(own);
+      // The protection of consumers has several requests, and hides the messages that they would delete.
+      if (this.steps[0] !== last || (last?.kind === 'stream' && last.protectsConsumers)) {
+        await this.run.slots.run(() => this.assertCanFinish(own));
+        this.hasBegun = this.steps[0] === last;
+      }
+      while (this.steps[0] !== last) {
+        await this.runNextStep();
+        this.assertHasInterest(own);
+      }
     }));
   }
 
@@ -137,7 +143,7 @@ export class StreamRun {
     const applied = toAppliedChange(own, this.latest?.returned ?? own.wanted);
     const gainsReplicas = replicasOf(own.wanted as StreamConfig) > replicasOf((own.live ?? own.wanted) as StreamConfig);
     const isStarted = last?.purpose === 'move' || (last?.purpose === 'scale' && gainsReplicas);
-    const warning = [applied.warning ?? [], this.sweepWarning ?? []].flat().join(' ');
+    const warning = [applied.warning ?? [], this.warnings].flat().join(' ');
     return {
       ...applied,
       ...(warning && { warning }),
@@ -173,37 +179,45 @@ export class StreamRun {
   }
 
   private async runStep(step: Step): Promise<void> {
-    const { api, ctx, slots } = this.run;
     if (step.kind === 'consumers') return await this.applyConsumers();
-    throwIfAborted(ctx.signal, `Applying stream ${this.stream}`);
+    throwIfAborted(this.run.ctx.signal, `Applying stream ${this.stream}`);
     switch (step.kind) {
-      case 'stream':
-        return await slots.run(() => this.sendStream(step.config));
       case 'replicateConsumers':
       case 'resetConsumers':
         return await this.updateConsumers(step.configs, ['num_replicas', 'metadata']);
       case 'declareConsumers':
         return await this.updateConsumers(step.configs, []);
+      case 'limitConsumers':
+        return await this.limitConsumers(step.configs);
       case 'wait':
-        return await this.wait(step.isOptional === true);
+        return await this.wait(step);
+      case 'stream':
       case 'sweep':
-        return await sweep(api, this.stream, ctx.signal).catch((error: unknown) => {
-          this.sweepWarning = `Stream ${this.stream} may keep some finished messages until its next restart. ${messageOf(error)}`;
-        });
+        return await this.runOnStream(step);
     }
   }
 
-  private async wait(isOptional: boolean): Promise<void> {
+  private async runOnStream(step: Parameters<typeof runStep>[0]): Promise<void> {
     const { api, ctx, slots } = this.run;
-    const { stream } = this;
-    const stallTimeoutMs = isOptional ? optionalWaitTimeoutMs : undefined;
-    const settled = awaitSettled(api, stream, { signal: ctx.signal, slots, stallTimeoutMs });
-    this.hasWaited ||= !isOptional;
-    await reportWait(ctx, { stream, reason: 'replicas', usualSeconds: usualWaitSeconds }, settled).catch(
-      (error: unknown) => {
-        if (!isOptional || isCancelled(error)) throw error;
-      },
-    );
+    const { warnings, keepsHolder } = await runStep(step, {
+      api,
+      stream: this.stream,
+      signal: ctx.signal,
+      canHold: this.items[0]?.facts?.canHold === true,
+      durable: this.items.flatMap(({ change, wanted }) => (wanted['durable_name'] && change.consumer) || []),
+      read: (send) => slots.run(() => readPatiently(send)),
+      send: (config) => slots.run(() => this.sendStream(config)),
+    });
+    if (keepsHolder) throw new BackupError('timeout', warnings.join(' '));
+    this.warnings.push(...warnings);
+  }
+
+  private async wait(step: WaitStep): Promise<void> {
+    const wait = { stream: this.stream, reason: 'replicas' as const, usualSeconds: usualWaitSeconds };
+    this.hasWaited ||= !step.isOptional;
+    await reportWait(this.run.ctx, wait, this.runOnStream(step)).catch((error: unknown) => {
+      if (!step.isOptional || isCancelled(error)) throw error;
+    });
   }
 
   private async sendStream(config: StreamConfig): Promise<void> {
@@ -226,9 +240,9 @@ export class StreamRun {
   private async toCheckedItem(own: PlannedConfiguration, config: StreamConfig): Promise<PlannedConfiguration> {
     const expected = this.latest?.sent ?? own.live;
     if (!this.hasBegun || expected === undefined) return own;
-    const { config: live } = await this.run.api.streamInfo(this.stream);
-    if (compareWithServer('stream', live, expected, own.server).needsUpdate)
-      throw new BackupError('changedMeanwhile', `Another client has updated stream ${this.stream} during its steps.`);
+    const info = await this.run.api.streamInfo(this.stream);
+    const { config: live } = info;
+    await assertUndisturbed(this.run.api, own, info, expected);
     const source = { ...own.source };
     delete source.sha256;
     return { ...own, source, live, wanted: { ...config, retention: withoutApplyMark(live).retention } };
@@ -245,6 +259,16 @@ export class StreamRun {
       await api.updateConsumer(this.stream, { ...toUserConfiguration(live.config), ...changes });
     };
     await inParallel(configs, maxConcurrentApiRequests, (config) => slots.run(() => update(config)));
+  }
+
+  private async limitConsumers(configs: readonly ConsumerConfig[]): Promise<void> {
+    const { api, slots, guard } = this.run;
+    await inParallel(configs, maxConcurrentApiRequests, async (values) => {
+      const item = this.consumers.find(({ change }) => change.consumer === values.durable_name)!;
+      await slots.run(() => assertStillAsPlanned(api, item, guard.consent));
+      await this.updateConsumers([values], Object.keys(values));
+      this.limitedValues.set(values.durable_name, values);
+    });
   }
 
   private async applyConsumers(): Promise<void> {
@@ -269,35 +293,42 @@ export class StreamRun {
     if (recreationError !== undefined) throw recreationError;
     if (!recreations.has(item)) {
       throwIfAborted(ctx.signal, `Applying consumer ${item.change.consumer} of stream ${this.stream}`);
-      await assertStillAsPlanned(api, await this.withCurrentReplicas(item), guard.consent);
+      await assertStillAsPlanned(api, await this.withEffectsOfSteps(item), guard.consent);
     }
     return await guard.track(item, async () =>
       toAppliedChange(item, await sendConsumer(api, item, recreations.has(item))),
     );
   }
 
-  /** The steps, and the server during them, can have changed the replicas and the mark of a consumer. */
-  private async withCurrentReplicas(item: PlannedConfiguration): Promise<PlannedConfiguration> {
-    if (!this.hasWaited || item.live === undefined) return item;
-    const { config } = (await this.run.api.findConsumer(this.stream, item.change.consumer ?? '')) ?? {};
-    if (config === undefined) return item;
-    const metadata = hasApplyMark(config) ? config['metadata'] : item.live['metadata'];
-    return { ...item, live: { ...item.live, num_replicas: config.num_replicas ?? 0, metadata } };
+  /** The steps, and the server during them, can have changed the limits, the replicas and the mark of a consumer. */
+  private async withEffectsOfSteps(item: PlannedConfiguration): Promise<PlannedConfiguration> {
+    if (item.live === undefined) return item;
+    const { consumer = '' } = item.change;
+    const live = { ...item.live, ...this.limitedValues.get(consumer) };
+    const config = this.hasWaited ? (await this.run.api.findConsumer(this.stream, consumer))?.config : undefined;
+    if (config === undefined) return { ...item, live };
+    const metadata = hasApplyMark(config) ? config['metadata'] : live['metadata'];
+    return { ...item, live: { ...live, num_replicas: config.num_replicas ?? 0, metadata } };
   }
 
   /**
    * Ends the stream's steps after a failure, and reports it. If the server has only rejected a request, the
-   * temporary values are set back, and the consumers are still sent. After a failed wait, setting them back could lose messages.
+   * temporary values are set back, and the consumers are still sent. Setting them back could lose messages after a failed wait or
+   * sweep, and in a new stream, which may lack a consumer.
    */
   private async abandon(own: PlannedConfiguration, error: BackupError): Promise<void> {
-    const hasFailedWait = this.steps[0]?.kind === 'wait' && this.hasWaited;
-    const isInSteps = this.hasWaited || (this.latest !== undefined && hasApplyMark(this.latest.sent));
+    const [step] = this.steps;
+    const current = this.latest?.sent ?? own.live ?? {};
+    const isUnsafe =
+      (step?.kind === 'wait' && this.hasWaited) || step?.kind === 'sweep' || isUnfinishedCreation(current);
+    const isInSteps =
+      this.hasWaited || (this.hasBegun && isUnfinishedCreation(current)) || hasApplyMark(this.latest?.sent ?? {});
     const isUnclear = isOutage(error) || isCancelled(error) || error.code === 'changedMeanwhile';
     let isSettled = !isInSteps;
-    if (isInSteps && !hasFailedWait && !isUnclear) isSettled = await this.undoTemporaryValues().catch(() => false);
+    if (isInSteps && !isUnsafe && !isUnclear) isSettled = await this.undoTemporaryValues().catch(() => false);
     this.steps = [{ kind: 'consumers' }];
     const remaining = this.latest ? listRemainingFields(own, this.latest.sent) : [];
-    const unfinished = isSettled ? undefined : (this.latest?.sent ?? own.live ?? {});
+    const unfinished = isSettled ? undefined : (this.latest?.sent ?? current);
     const reported = withStepState(error, { stream: this.stream, remaining, unfinished });
     // The consumers get the short form, because each of them repeats it.
     if (!isSettled)
@@ -305,7 +336,7 @@ export class StreamRun {
         error.code,
         `The consumers of ${this.stream} were not applied, because its steps have not ended.`,
       );
-    this.run.fail(own, reported, remaining.length > 0 || (!isSettled && this.hasSent));
+    this.run.fail(own, reported, remaining.length > 0 || (!isSettled && (this.hasSent || hasApplyMark(current))));
   }
 
   /** Runs the steps with which an apply of the stream's current configuration would finish. */

@@ -1,7 +1,15 @@
+import {
+  hasApplyMark,
+  hasRestoreMark,
+  isMarkedField,
+  listTemporaryValues,
+  withoutMark,
+  withRestoreMark,
+} from '../../../config/fields/marks';
 import type { TemporaryValue } from '../../../config/fields/temporaryValue';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { BackupError, isBackupError } from '../../../errors';
-import type { StreamConfig, StreamInfo } from '../../../model';
+import type { ConsumerInfo, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import type { MessagesAtStake } from '../../../results/configurationResults';
@@ -9,11 +17,15 @@ import { minBigint } from '../../../util/bigintBounds';
 import { countOf } from '../../../util/text/format';
 import { countMessagesAtRisk } from '../../configuration/plan/messagesAtRisk';
 import type { OperationRecord } from '../../journal/operationRecord';
-import { resumeReturnToInterest, returnToInterest } from '../../restore/upload/returnToInterest';
-import { exceedsSizeLimit, listLimitsToSweep, sweepCopies } from '../../restore/upload/sweepCopies';
+import { isUnfinishedRestore } from '../../journal/unfinishedRestores';
 import type { OperationContext } from '../../run/operationContext';
 import { findAssignedStream } from '../../server/findAssignedStream';
 import { assertSameServer, omitStreamFromIdentity } from '../../server/knownServer';
+import { endUpload } from '../../steps/endUpload';
+import { holdError } from '../../steps/returnToInterest';
+import { listLiftedLimits } from '../../steps/sizeLimits';
+import { endangersEphemeralConsumers } from '../../steps/step';
+import { exceedsSizeLimit } from '../../steps/sweep';
 
 /** The update that resolves an interrupted upload with temporary limits. */
 export interface LimitReset {
@@ -24,16 +36,16 @@ export interface LimitReset {
   warnings: string[];
 }
 
-/** Plans setting back the recorded limits. A limit that the user has changed since is kept. Changes nothing. */
+/** Plans setting back the marked or recorded limits. A limit that the user has changed since is kept. Changes nothing. */
 export async function planLimitReset(api: JetStreamApi, operation: OperationRecord): Promise<LimitReset> {
   return await buildLimitReset(api, operation, await readStream(api, operation));
 }
 
 /**
- * Sets back the recorded limits, and changes no other field.
+ * Sets back the marked or recorded limits, and changes no other field.
  *
  * @param isConfirmed Whether the user accepts that the limits remove messages.
- * @throws BackupError `confirmationRequired`, the server's rejection of the update, or the error of {@link sweepCopies}.
+ * @throws BackupError `confirmationRequired`, or the error of a step.
  */
 export async function applyLimitReset(
   api: JetStreamApi,
@@ -42,39 +54,54 @@ export async function applyLimitReset(
   ctx: OperationContext,
 ): Promise<void> {
   const live = await readStream(api, operation);
-  const { limits, removesMessages } = await buildLimitReset(api, operation, live);
+  const { removesMessages } = await buildLimitReset(api, operation, live);
   if (live === undefined) return;
   if (removesMessages && !isConfirmed) {
     const text = `Setting back the limits of stream ${operation.stream} removes messages. Confirm that by specifying the stream's name.`;
     throw new BackupError('confirmationRequired', text, { option: 'confirm' });
   }
-  const lifted = listLiftedLimits(operation, live);
-  const others = limits.filter((limit) => !lifted.includes(limit));
-  const update = async (reset: readonly TemporaryValue[], changes: Partial<StreamConfig> = {}) => {
-    const values = Object.fromEntries(reset.map(({ field, planned }) => [field, planned]));
-    await api.updateStream({ ...withoutServerMetadata(live.config), ...values, ...changes });
+  const { stream } = operation;
+  const marked = toMarkedConfig(operation, live);
+  if (marked === undefined) return;
+  const consumers = isMarkedField(marked, 'retention') && api.clustered ? await listConsumers(api, marked) : [];
+  const namesOf = (isDurable: boolean) =>
+    consumers.flatMap(({ name, config }) => (Boolean(config.durable_name) === isDurable ? name : []));
+  const send = async (config: StreamConfig) => void (await api.updateStream(config));
+  const target = { api, stream, signal: ctx.signal, send, durable: namesOf(true), ephemeral: namesOf(false) };
+  const { warnings } = await endUpload(marked, withoutMark(marked), target);
+  for (const text of warnings) ctx.emit({ kind: 'message', level: 'warning', text, affectsResult: true });
+}
+
+/** @throws BackupError if the user may not list them, although one that is ephemeral would need protection. */
+async function listConsumers(api: JetStreamApi, config: StreamConfig): Promise<ConsumerInfo[]> {
+  const listed = await orDenial(api.listConsumers(config.name));
+  if (!isBackupError(listed)) return listed;
+  const facts = { version: api.rules.version, clustered: api.clustered };
+  if (config.retention === 'limits' && endangersEphemeralConsumers(config, facts)) throw holdError(config.name, listed);
+  return [];
+}
+
+/** Returns the live configuration with a mark, or undefined if it has no temporary value. The record has the values if the server has stored no mark. */
+function toMarkedConfig({ limits = [] }: OperationRecord, info: StreamInfo): StreamConfig | undefined {
+  const live = withoutServerMetadata(info.config);
+  if (hasRestoreMark(live)) return live;
+  const remaining = limits.filter(({ field, relaxed }) => live[field] === relaxed);
+  if (remaining.length === 0 || hasApplyMark(live)) return undefined;
+  const own = { ...live, ...Object.fromEntries(remaining.map(({ field, planned }) => [field, planned])) };
+  // Lifted limits still need their sweep after the retention has returned.
+  const returned = limits.filter(({ field, planned }) => field === 'retention' && live[field] === planned);
+  return {
+    ...withRestoreMark(own, [...remaining, ...returned]),
+    ...(returned.length > 0 && { retention: 'interest' }),
   };
-  const isRetention = ({ field }: TemporaryValue) => field === 'retention';
-  const isRelaxed = limits.some(isRetention);
-  if (!isRelaxed && others.length > 0) await update(others);
-  if (isRelaxed || (operation.limits?.some(isRetention) && live.config.retention === 'interest')) {
-    const complete = isRelaxed ? returnToInterest : resumeReturnToInterest;
-    const { nextSteps } = await complete(api, live.config, (retention) => update(others, { retention }), ctx.signal);
-    for (const text of nextSteps) ctx.emit({ kind: 'message', level: 'warning', text, affectsResult: true });
-  }
-  if (lifted.length === 0) return;
-  await sweepCopies(api, operation.stream, lifted, ctx.signal);
-  await update(limits);
 }
 
-/** Returns the size limits of a follower that are still lifted. They are set back only if that removes no message. */
-function listLiftedLimits({ limits = [] }: OperationRecord, { config }: StreamInfo): TemporaryValue[] {
-  return listLimitsToSweep(config, limits).filter(({ field, relaxed }) => config[field] === relaxed);
-}
-
+/** A mark shows that its stream needs this update, so any server that has it is the right one. */
 async function readStream(api: JetStreamApi, { server, stream }: OperationRecord): Promise<StreamInfo | undefined> {
-  await assertSameServer({ server: omitStreamFromIdentity(server, stream) }, api);
-  return await findAssignedStream(api, stream);
+  const found = await findAssignedStream(api, stream);
+  if (found === undefined || !isUnfinishedRestore(found.config))
+    await assertSameServer({ server: omitStreamFromIdentity(server, stream) }, api);
+  return found;
 }
 
 async function buildLimitReset(
@@ -82,12 +109,14 @@ async function buildLimitReset(
   operation: OperationRecord,
   live: StreamInfo | undefined,
 ): Promise<LimitReset> {
-  const { stream, limits: recorded = [] } = operation;
+  const { stream } = operation;
   if (live === undefined)
     return { limits: [], removesMessages: false, warnings: [`Stream ${stream} does not exist. Restore it again.`] };
-  const limits = recorded.filter(({ field, relaxed }) => live.config[field] === relaxed);
-  const lifted = listLiftedLimits(operation, live);
-  const exceeded = limits.filter((limit) => !lifted.includes(limit) && isExceeded(live, limit));
+  const marked = toMarkedConfig(operation, live) ?? { name: stream };
+  const limits = listTemporaryValues(marked);
+  // These are set back only if that removes no message.
+  const lifted = listLiftedLimits(marked).map(({ field }) => field);
+  const exceeded = limits.filter((limit) => !lifted.includes(limit.field) && isExceeded(live, limit));
   const unneeded = limits.some(({ field }) => field === 'retention') ? await countUnneeded(api, live) : undefined;
   const warnings = [
     ...(unneeded === undefined

@@ -60,6 +60,8 @@ export interface ResolutionPlan {
   merges?: MergeResolution;
   /** The only step for an interrupted restore, with either resolution. */
   limitReset?: LimitReset;
+  /** Present if only the user can know that the operation has ended, which requires confirmation. */
+  mayBeRunning?: true;
   /** Present if the replacement has passed its checks, so that the stream only has to be opened. */
   verified?: NonNullable<UnfinishedOperation['verified']>;
   /** The operation's heartbeat, which must still be the same when the plan runs. */

@@ -6,10 +6,10 @@ export type ResolutionOutcome = { stream: string } & ({ result: ResolutionResult
 
 export type StreamResolution = ResolutionResult & { stream: string };
 
-/** Returns the streams that the user must confirm, because the plans delete them or some of their messages. */
+/** Returns the streams that the user must confirm, because the plans delete them or some of their messages, or may disturb their restore. */
 export function listStreamsToConfirm(plans: readonly ResolutionPlan[]): string[] {
-  return plans.flatMap(({ deletesStream, limitReset, operation }) =>
-    deletesStream || limitReset?.removesMessages ? operation.stream : [],
+  return plans.flatMap(({ deletesStream, limitReset, mayBeRunning, operation }) =>
+    deletesStream || limitReset?.removesMessages || mayBeRunning ? operation.stream : [],
   );
 }
 

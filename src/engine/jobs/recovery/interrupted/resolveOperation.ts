@@ -8,6 +8,7 @@ import { removeFromStreams } from '../../delete/removeFromStreams';
 import { endBucketWithMessage } from '../../entries/endBucketWithMessage';
 import {
   closeOperation,
+  hasRecord,
   listPausedStreams,
   readUnfinishedOperation,
   type UnfinishedOperation,
@@ -59,6 +60,7 @@ export async function resolveOperation(
   plan: ResolutionPlan,
   ctx: OperationContext,
 ): Promise<ResolutionResult> {
+  if (!hasRecord(plan.operation)) return await finishUnrecordedRestore(request, plan, ctx);
   // Fails if another window has resolved the operation since it was planned.
   const operation = { ...(await readUnfinishedOperation(plan.operation.folder)), server: plan.operation.server };
   const { stream, server, folder } = operation;
@@ -112,6 +114,21 @@ export async function resolveOperation(
   const advice = plan.merges === undefined ? describeAttempts(operation) : [];
   warnings.push(...advice.map(({ text }) => text));
   return { ...result, ...(warnings.length > 0 && { warnings }), ...stepsFieldOf([...released, ...advice]) };
+}
+
+async function finishUnrecordedRestore(
+  request: ServerTarget & { confirmed: readonly string[] },
+  { operation, mayBeRunning }: ResolutionPlan,
+  ctx: OperationContext,
+): Promise<ResolutionResult> {
+  const isConfirmed = request.confirmed.includes(operation.stream);
+  if (mayBeRunning && !isConfirmed) {
+    const text = `The restore of stream ${operation.stream} may still be running. Confirm that it has ended by specifying the stream's name.`;
+    throw new BackupError('confirmationRequired', text, { option: 'confirm' });
+  }
+  // The planned values must not be set back in a stream that has lost its mark since.
+  await withApi(request, ctx.signal, (api) => applyLimitReset(api, { ...operation, limits: [] }, isConfirmed, ctx));
+  return { isResolved: true };
 }
 
 /**

@@ -10,15 +10,12 @@ import { poll } from '../../../util/async/retry';
 import { countOf } from '../../../util/text/format';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import type { ServerWatch } from '../../server/serverWatch';
+import { defaultStallTimeoutMs } from '../../steps/awaitSettled';
+import { ReplicaWatch } from '../../steps/replicaWatch';
 import { formatServerNames } from '../risks/peerStates';
 import { isSameServer, ServerStatusTracker } from '../risks/serverStatusTracker';
 
 const pollIntervalMs = 1000;
-/**
- * Time without progress after which a stream is no longer awaited. nats-server 2.9.10 takes 30 seconds to start moving
- * a stream.
- */
-const stallTimeoutMs = 60_000;
 /** Maximum number of streams that are requested individually. Above this, the account's stream list is read instead. */
 const maxIndividualRequests = 16;
 
@@ -26,12 +23,6 @@ interface ReplicaStatus {
   outcome: ReplicaOutcome;
   /** True if the stream is only waiting for a server to host a missing replica. */
   lacksServer?: boolean;
-}
-
-/** The latest polled status of a stream, with its serialized form and the time of its last change. */
-interface TrackedReplicaStatus extends ReplicaStatus {
-  serializedStatus: string;
-  since: number;
 }
 
 /** The streams to wait for. */
@@ -53,29 +44,20 @@ export async function pollReplicas(
   { names, removed, stuck = [] }: ReplicaPollTarget,
   ctx: OperationContext,
 ): Promise<ReplicaOutcome[]> {
-  const startTime = performance.now();
-  const trackedStatuses = new Map<string, TrackedReplicaStatus>();
+  const latest = new Map<string, ReplicaStatus>();
+  const watches = new Map(names.map((name) => [name, new ReplicaWatch()]));
   const stuckStreams = new Set(stuck);
   const refresh = async () => {
-    const waiting = names.filter((name) => trackedStatuses.get(name)?.outcome.outcome !== 'current');
-    const now = performance.now();
+    const waiting = names.filter((name) => latest.get(name)?.outcome.outcome !== 'current');
     await mapYielding(await readStreams(api, waiting), ([name, info]) => {
-      const found = evaluateReplicas(name, info, removed);
-      const before = trackedStatuses.get(name);
-      const serializedStatus = JSON.stringify(found);
-      trackedStatuses.set(name, {
-        ...found,
-        serializedStatus,
-        since: before?.serializedStatus === serializedStatus ? before.since : now,
-      });
+      if (info !== undefined) watches.get(name)?.checkStream(info);
+      latest.set(name, evaluateReplicas(name, info, removed));
     });
   };
   const check = async () => {
     // Leader elections can be in progress, so a request that fails is likely to succeed on the next poll.
     const failure = await watch.requestWithRetry(refresh).then(() => undefined, toBackupError);
-    const statuses = names.map((name): ReplicaStatus & { since: number } => {
-      return trackedStatuses.get(name) ?? { outcome: createUncheckedReplicaOutcome(name, failure), since: startTime };
-    });
+    const statuses = names.map((name) => latest.get(name) ?? { outcome: createUncheckedReplicaOutcome(name, failure) });
     const active = statuses.filter(({ outcome }) => outcome.outcome !== 'current');
     const progress: RunProgress = {
       phase: 'replicate',
@@ -89,8 +71,8 @@ export async function pollReplicas(
     };
     reportProgress(ctx, progress);
     const isStalled = active.every(
-      ({ outcome: { name }, lacksServer, since }) =>
-        (stuckStreams.has(name) && lacksServer) || performance.now() - since > stallTimeoutMs,
+      ({ outcome: { name }, lacksServer }: ReplicaStatus) =>
+        (stuckStreams.has(name) && lacksServer) || watches.get(name)!.stalledMs > defaultStallTimeoutMs,
     );
     const shouldStop = isStalled || failure?.code === 'permissionDenied';
     return { outcomes: statuses.map(({ outcome }) => outcome), shouldStop };

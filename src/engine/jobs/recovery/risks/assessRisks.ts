@@ -21,6 +21,7 @@ const severityByStatus: Readonly<Record<StreamStatus, Severity | undefined>> = {
   noLeader: 'error',
   shortReplica: 'warning',
   paused: 'warning',
+  unfinishedRestore: 'warning',
   consumerAhead: 'warning',
   positionsToRestore: 'warning',
   noFreeServer: 'warning',
@@ -71,7 +72,14 @@ export function assessRisks(report: RecoveryReport, hasSystemContext = false): A
     if ('verdict' in stream && statusOf(stream) === 'positionsToRestore') return [];
     const why = 'verdict' in stream ? stream.why : describeReset(stream.lastVerifiedBackup, stream.repair);
     const pause = 'verdict' in stream && stream.isPaused ? createPlaceholderSubjectError(stream.name) : undefined;
-    return [{ severity, stream: stream.name, text: `${stream.name}: ${why}`, ...stepsFieldOf([pause]) }];
+    return [
+      {
+        severity,
+        stream: stream.name,
+        text: `${stream.name}: ${why}`,
+        ...stepsFieldOf([pause, 'verdict' in stream ? stream.unfinishedRestore : undefined]),
+      },
+    ];
   });
   for (const { name: stream, ...advice } of closedStreams) findings.push({ severity: 'error', stream, ...advice });
   for (const { name: stream, repair } of report.streams)

@@ -46,7 +46,7 @@ export function assessStream(
     ...stream,
     quorumNeeded: quorumOf(stream.replicas),
     current: stream.peers.filter(({ state }) => state === 'current').length,
-    ...withConsumersAhead(stream, withPause(stream, status)),
+    ...withUnfinishedRestore(stream, withConsumersAhead(stream, withPause(stream, status))),
     conditions,
   };
 }
@@ -76,6 +76,13 @@ function withPause({ name, isPaused }: SeenStream, status: StreamVerdict): Strea
   if (!isPaused) return status;
   const why = `It rejects publishers. ${createPlaceholderSubjectError(name).message}`;
   return needsAction(status) ? { ...status, why: `${status.why} ${why}` } : { verdict: 'paused', why };
+}
+
+/** Adds an unfinished restore to a status. It determines the status if the stream needs no other action. */
+function withUnfinishedRestore({ unfinishedRestore }: SeenStream, status: StreamVerdict): StreamVerdict {
+  if (unfinishedRestore === undefined) return status;
+  const { text: why } = unfinishedRestore;
+  return needsAction(status) ? { ...status, why: `${status.why} ${why}` } : { verdict: 'unfinishedRestore', why };
 }
 
 function needsAction({ verdict }: StreamVerdict): boolean {

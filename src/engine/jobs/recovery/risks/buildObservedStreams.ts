@@ -1,7 +1,9 @@
 import { hasPlaceholderSubject } from '../../../config/names/pausedSubject';
+import type { BackupError } from '../../../errors';
 import type { JsonObject, StreamInfo } from '../../../model';
 import { listOf, numberOf, objectOf, textOf } from '../../../nats/api/replies';
 import type { ServerReport } from '../../../nats/cluster/serverReports';
+import { stepsFieldOf } from '../../../nextStep';
 import type {
   HeldMessages,
   LeftByRestore,
@@ -11,6 +13,7 @@ import type {
   VerifiedBackup,
 } from '../../../results/recoveryResults';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
+import { findUnfinishedRestoreError } from '../../journal/unfinishedRestores';
 import type { ServerStatusTracker } from './serverStatusTracker';
 
 /** All information collected about the streams of an account. */
@@ -71,6 +74,7 @@ export function* buildObservedStreams(
       ...mirrorOf(info),
       ...(info?.config.retention === 'interest' && { hasInterestRetention: true as const }),
       ...(info !== undefined && hasPlaceholderSubject(info.config) && { isPaused: true as const }),
+      ...toUnfinishedRestore(findUnfinishedRestoreError(info?.config)),
       ...(differing === undefined ? {} : { differing }),
       ...(leftover === undefined ? {} : { leftByRestore: leftover }),
       ...(reason === undefined ? {} : { needsNewerServer: reason }),
@@ -174,4 +178,8 @@ export function isFullMirror(mirror: JsonObject): boolean {
 function mirrorOf(info: StreamInfo | undefined): { mirrorOf?: string } {
   const mirror = objectOf(info?.config.mirror);
   return mirror['name'] === undefined || mirror['external'] !== undefined ? {} : { mirrorOf: textOf(mirror['name']) };
+}
+
+function toUnfinishedRestore(error: BackupError | undefined): Pick<SeenStream, 'unfinishedRestore'> {
+  return error ? { unfinishedRestore: { text: error.message, ...stepsFieldOf([error]) } } : {};
 }

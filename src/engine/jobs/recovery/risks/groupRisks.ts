@@ -81,7 +81,7 @@ function explainStream(
   stream: StreamRecovery,
   streamsByName: ReadonlyMap<string, StreamRecovery>,
 ): RiskGroups['notes'] {
-  const { name, verdict, why, repair, isPaused, consumersAhead, shortReplicas } = stream;
+  const { name, verdict, why, repair, isPaused, consumersAhead, shortReplicas, unfinishedRestore } = stream;
   const isPlainLoss = verdict === 'behindBackup' && !hasUnusualLoss(stream) && !findMirrorAhead(stream, streamsByName);
   const isGrouped = verdict === 'healthy' || isPlainLoss || stream.isOffline || lacksServer(stream);
   const kind = [
@@ -95,7 +95,9 @@ function explainStream(
     .filter(Boolean)
     .join(' ');
   return [
-    ...(isGrouped && !isPaused && !consumersAhead && !shortReplicas ? [] : [createNote(kind, name, why)]),
+    ...(isGrouped && !isPaused && !consumersAhead && !shortReplicas && !unfinishedRestore
+      ? []
+      : [createNote(kind, name, why)]),
     ...(hasQuietLoss(repair) ? [createNote(repair.reason, name, repair.why)] : []),
   ];
 }

@@ -1,4 +1,4 @@
-import { listTemporaryFields } from '../../../config/fields/applyMark';
+import { listTemporaryFields } from '../../../config/fields/marks';
 import { BackupError } from '../../../errors';
 import type { StreamInfo } from '../../../model';
 

@@ -26,7 +26,7 @@ export async function checkConfiguration(stream: StreamToRestore, server: Target
   const yielder = new EventLoopYielder();
   const consumers: ConsumerConfig[] = [];
   const { version } = validationContext;
-  const uploaded = withRelaxedLimits(stream.config, findRelaxedLimits(stream, server));
+  const uploaded = withRelaxedLimits(stream.config, findRelaxedLimits(stream, server), server.rules);
   const namesByChange = new Map<string, string[]>();
   for (const { name, config: saved } of stream.summary.consumers) {
     await yielder.yieldIfDue();

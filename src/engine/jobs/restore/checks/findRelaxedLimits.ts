@@ -1,7 +1,9 @@
+import { withRestoreMark } from '../../../config/fields/marks';
 import type { TemporaryValue } from '../../../config/fields/temporaryValue';
 import { isSourcingConsumer } from '../../../config/names/serverOwned';
 import { defaultMaxConsumers } from '../../../config/verdict/consumers/consumerLimitRules';
 import type { StreamConfig } from '../../../model';
+import type { ServerRules } from '../../../nats/api/serverRules';
 import { countOf } from '../../../util/text/format';
 import { exceedsTotalBeforeSubjectLimit, mayIgnoreTtls } from './limitRemovals';
 import type { StreamToRestore, TargetServer } from './targetServer';
@@ -48,10 +50,15 @@ export function findRelaxedLimits(
   return limits;
 }
 
-export function withRelaxedLimits(config: StreamConfig, limits: readonly RelaxedLimit[]): StreamConfig {
+export function withRelaxedLimits(
+  config: StreamConfig,
+  limits: readonly RelaxedLimit[],
+  rules: ServerRules,
+): StreamConfig {
   if (limits.length === 0) return config;
+  if (rules.supportsClosedUpload) return withRestoreMark(config, limits);
   // A cluster of 2.9.10 stores a restored configuration without defaults, and would then reject the update that sets
-  // the limits back as a change of `max_consumers`.
+  // the limits back as a change of `max_consumers`. It stores no mark either.
   return { max_consumers: -1, ...config, ...Object.fromEntries(limits.map(({ field, relaxed }) => [field, relaxed])) };
 }
 

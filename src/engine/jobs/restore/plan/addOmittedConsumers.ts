@@ -25,7 +25,7 @@ export async function addOmittedConsumers(upload: PlannedUpload, server: TargetS
   const { missingConsumers } = source;
   if (missingConsumers.length === 0) return upload;
   const { version } = server.rules;
-  const stream = withRelaxedLimits(config, findRelaxedLimits({ ...upload, missingConsumers }, server));
+  const stream = withRelaxedLimits(config, findRelaxedLimits({ ...upload, missingConsumers }, server), server.rules);
   const consumers = summary.consumers.map((each) => ({ durable_name: each.name, ...each.config }));
   const added: ConsumerSnapshot[] = [];
   const remaining: ConsumerSnapshot[] = [];

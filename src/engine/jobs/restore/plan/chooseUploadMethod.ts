@@ -1,8 +1,8 @@
 import { mayHoldMarkedJobs } from '../../../archive/merge/failedJobs';
-import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
 import { isSourcingConsumer } from '../../../config/names/serverOwned';
 import type { ConsumerSnapshot } from '../../../model';
 import { acceptsPublishes, copiesMessages } from '../../safety/intakeWarnings';
+import { listLimitsToLift } from '../../steps/sizeLimits';
 import type { RelaxedLimit } from '../checks/findRelaxedLimits';
 import { hasInactiveTtls } from '../checks/limitRemovals';
 import {
@@ -120,15 +120,13 @@ function isDurable({ config }: ConsumerSnapshot): boolean {
   return config.durable_name !== undefined;
 }
 
-/**
- * Returns the size limits with which the copies that no consumer needs could evict a follower's backlog, under limits retention.
- * A limit for each subject evicts only messages of a subject that is needed, whatever the retention is.
- */
 function listLiftedLimits(upload: PlannedUpload, { isMaxBytesRequired }: UploadConditions): RelaxedLimit[] {
-  if (!listConsumers(upload).some(({ config }) => filterSubjectsOf(config).length > 0)) return [];
   const reason = 'the copies that no consumer needs could otherwise evict its backlog';
-  return (isMaxBytesRequired ? (['max_msgs'] as const) : (['max_msgs', 'max_bytes'] as const)).flatMap((field) => {
-    const planned = upload.config[field] ?? -1;
-    return planned > 0 ? [{ field, relaxed: -1, planned, reason }] : [];
-  });
+  const consumers = listConsumers(upload).map(({ config }) => config);
+  return listLimitsToLift(upload.config, consumers, isMaxBytesRequired).map((field) => ({
+    field,
+    relaxed: -1,
+    planned: upload.config[field] ?? -1,
+    reason,
+  }));
 }

@@ -1,4 +1,5 @@
 import { inactiveThresholdMsOf, isOnHold } from '../../../config/fields/consumerSettings';
+import { listTemporaryValues } from '../../../config/fields/marks';
 import { createPlaceholderSubjectError, findUploadEnd } from '../../../config/names/pausedSubject';
 import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
 import { skipUnlessCanceled } from '../../../errors';
@@ -9,6 +10,7 @@ import type { Difference } from '../../../results/runResults';
 import { hasLoadingSubject } from '../../../util/loadingSubject';
 import { countOf, groupDigits, joinFirstNames } from '../../../util/text/format';
 import { findClosedStreamError } from '../../journal/closedStreams';
+import { findUnfinishedRestoreError } from '../../journal/unfinishedRestores';
 import { findMergeObstacle } from '../../repairPlan/findMergeObstacle';
 import { createConsumerStep } from '../../repairPlan/listRepairSteps';
 import { findConsumersAhead } from '../../server/consumersAhead';
@@ -48,7 +50,7 @@ export async function checkSkippedStream(
   const source = findBackupPath({ source: backup.path, backups: [backup] }, upload);
   if (lacking === 0) {
     const names = planned.skipWarning ? [] : await listUnfinishedConsumers(api, live, upload).catch(skipUnlessCanceled);
-    if (!names?.length) return planned;
+    if (!names?.length) return warnOfTemporaryValues(planned, live.config);
     const text =
       `The skipped stream lacks these consumers of its backup, or they are still paused for their restore: ${joinFirstNames(names, 10)}. ` +
       'A restore may not have finished. Restore them, unless they were deleted on purpose.';
@@ -80,6 +82,18 @@ export async function checkSkippedStream(
   };
   const isDifference = isUnfinished || (mayBePartial(live, upload) && (await mayBeLeftover()));
   return withSkipWarning(planned, text, steps, isDifference ? [difference] : []);
+}
+
+function warnOfTemporaryValues(planned: PlannedStream, live: StreamConfig): PlannedStream {
+  const error = findUnfinishedRestoreError(live);
+  if (error === undefined) return planned;
+  const differences = listTemporaryValues(live).map(({ field, planned: own, relaxed }): Difference => ({
+    kind: 'configuration',
+    what: field,
+    expected: String(own),
+    actual: String(relaxed),
+  }));
+  return withSkipWarning(planned, error.message, error.steps ?? [], differences);
 }
 
 /** Returns the time of a backup in milliseconds since 1970, or else that of its last message. */

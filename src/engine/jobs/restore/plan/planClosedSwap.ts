@@ -94,7 +94,13 @@ export async function planClosedSwaps(
       !mayClose || fence || closingObstacle
         ? closingObstacle
         : await findFenceObstacle(api, config, { isMissing, listing, planned: configs, earlier });
-    const holdObstacle = wanted.ephemeralReplicas && (await findHoldObstacle(api, config, listConsumers(upload)));
+    const holdObstacle =
+      wanted.ephemeralReplicas &&
+      (await findHoldObstacle(
+        api,
+        config,
+        listConsumers(upload).map((each) => each.config),
+      ));
     const conditions = {
       ...facts,
       hasClosingObstacle: Boolean(closingObstacle),

@@ -20,7 +20,7 @@ import {
 } from '../plan/restorePlan';
 import { describeDifference } from '../upload/diffValues';
 import { fillLastSequence } from '../upload/fillLastSequence';
-import { releaseHeldMessages } from '../upload/holdMessages';
+import { releaseHeldMessages } from '../upload/awaitUploadedReplicas';
 import { uploadStreams } from '../upload/uploadStreams';
 import { withShortfall } from '../upload/withShortfall';
 import { awaitFollowers, checkFollowersOfOpenQueue } from './awaitFollowers';

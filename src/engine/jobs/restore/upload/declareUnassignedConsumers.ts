@@ -1,5 +1,6 @@
 import { adaptConsumer } from '../../../config/fields/consumerSettings';
 import { replicateEphemeral } from '../../../config/fields/explicitReplicas';
+import { withMark } from '../../../config/fields/marks';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { isBackupError, toBackupError } from '../../../errors';
 import type { ConsumerSnapshot, StreamConfig } from '../../../model';
@@ -59,7 +60,12 @@ export async function declareUnassignedConsumers(
   return [
     {
       text,
-      steps: [{ kind: 'restore', streams: [stream], existing: 'update', goal: `declare the consumers of ${stream}` }],
+      steps: [
+        { kind: 'restore', streams: [stream], existing: 'update', goal: `declare the consumers of ${stream}` },
+        ...(isRelaxed
+          ? [{ kind: 'resolve' as const, stream, resolution: 'finish' as const, goal: 'then set its retention back' }]
+          : []),
+      ],
     },
   ];
 }
@@ -89,5 +95,7 @@ async function declare(
 async function keepMessages(api: JetStreamApi, stream: string): Promise<boolean> {
   const { config } = await api.streamInfo(stream);
   if (config.retention !== 'interest') return false;
-  return !isBackupError(await orDenial(api.updateStream({ ...withoutServerMetadata(config), retention: 'limits' })));
+  return !isBackupError(
+    await orDenial(api.updateStream(withMark('restore', withoutServerMetadata(config), { retention: 'limits' }))),
+  );
 }

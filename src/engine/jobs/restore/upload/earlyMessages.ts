@@ -4,9 +4,9 @@ import type { Difference, StreamRestoreResult } from '../../../results/runResult
 import { countOf } from '../../../util/text/format';
 import { findUploadMethod } from '../plan/chooseUploadMethod';
 import type { PlannedUpload } from '../plan/restorePlan';
+import { awaitConsumerReplicas } from './awaitUploadedReplicas';
 import type { RestoreSuccessReply } from './compareRestoredStream';
 import { diffValues } from './diffValues';
-import { awaitConsumerReplicas } from './holdMessages';
 
 interface StreamEnd {
   lastSeq: bigint | string;

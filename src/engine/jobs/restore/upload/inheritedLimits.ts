@@ -1,14 +1,17 @@
 /** A merge or a rollback uploads the live configuration, including the limits that an interrupted upload had relaxed. */
+import { listTemporaryValues } from '../../../config/fields/marks';
 import { describeTemporaryValues, type TemporaryValue } from '../../../config/fields/temporaryValue';
 import type { NextStep } from '../../../nextStep';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import type { PlannedUpload } from '../plan/restorePlan';
 
-/** Returns the recorded values that an upload still has. A value that the user has chosen for this upload is not one of them. */
+/** Returns the marked or recorded values that an upload still has. A value that the user has chosen for this upload is not one of them. */
 export function listInheritedValues(
   { source, config }: PlannedUpload,
   recorded: readonly TemporaryValue[] = [],
 ): TemporaryValue[] {
+  const marked = listTemporaryValues(config);
+  if (marked.length > 0) return marked;
   return recorded.filter(({ field, relaxed }) => source.config[field] === relaxed && config[field] === relaxed);
 }
 

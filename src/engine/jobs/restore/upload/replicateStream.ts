@@ -5,25 +5,19 @@ import type { ConsumerSnapshot, StreamConfig } from '../../../model';
 import { type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { numberOf } from '../../../nats/api/replies';
 import { neverAborted } from '../../../util/async/abort';
-import { poll, retry } from '../../../util/async/retry';
+import { retry } from '../../../util/async/retry';
 import { withFinalPeriod } from '../../../util/text/format';
 import { isMetaLeaderMissing } from '../../server/findAssignedStream';
 import { describeScaleUpRisk, isRiskyScaleUp } from '../../server/interestAdvice';
 import { retryRequest } from '../../server/retryRequest';
+import { awaitSettled, lenientWait } from '../../steps/awaitSettled';
+import { holdMessages } from '../../steps/holdMessages';
+import { countCurrentReplicas, hasAllReplicas, type Group } from '../../steps/replicaWatch';
 import { createPlacementRetry } from '../plan/probePlacement';
-import type { PlannedUpload, RestoreRequest } from '../plan/restorePlan';
+import { listNeededConsumers, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
 import { storageReportDelayMs } from '../plan/space/spaceProbe';
+import { describeUnreplicatedInterest } from './awaitUploadedReplicas';
 import { diffValues } from './diffValues';
-import { describeUnreplicatedInterest, holdMessages } from './holdMessages';
-import {
-  countCurrentReplicas,
-  groupPollIntervalMs,
-  hasAllReplicas,
-  isSettled,
-  readGroups,
-  replicaStallTimeoutMs,
-  type Group,
-} from './readGroups';
 import type { Shortfall } from './withShortfall';
 
 /**
@@ -95,15 +89,15 @@ export async function replicateStream(
     }
   }
   if (consumers.length > 0 && lagging.length === 0) lagging = await awaitReplicas(api, upload, replicas);
-  for (const group of lagging)
-    shortfall.differences.push(
-      ...diffValues('configuration', `${group.prefix}current replicas`, group.size, countCurrentReplicas(group)),
-    );
+  for (const group of lagging) {
+    const what = `${group.consumer === undefined ? '' : `consumer ${group.consumer}: `}current replicas`;
+    shortfall.differences.push(...diffValues('configuration', what, group.size, countCurrentReplicas(group)));
+  }
   if (lagging.length > 0)
     shortfall.nextSteps.push(
       `The replicas of stream ${name} or its consumers have not caught up. Check their servers.`,
     );
-  if (upload.config.retention === 'interest' && lagging.some(({ prefix }) => prefix !== ''))
+  if (upload.config.retention === 'interest' && lagging.some(({ consumer }) => consumer !== undefined))
     shortfall.nextSteps.push(describeUnreplicatedInterest(name));
   return shortfall;
 }
@@ -137,37 +131,26 @@ function listConsumersWithOwnReplicas(
   );
 }
 
-/**
- * Waits until every online replica is current in two readings in a row, because a new replica counts as current until it
- * requests its catch-up. Returns the stream and the consumers that have stalled.
- */
+/** Waits for every online replica. Returns the stream and the consumers that have stalled. */
 async function awaitReplicas(api: JetStreamApi, upload: PlannedUpload, replicas: number): Promise<Group[]> {
   const { name: stream, retention = 'limits' } = upload.config;
   const migrationTimeoutMs = retention !== 'limits' ? queueMigrationTimeoutMs : consumerMigrationTimeoutMs;
-  const seenStates = new Set<string>();
-  let lastProgressTime = 0;
-  let wasSettled = false;
-  const isDone = (groups: Group[]) => {
-    const state = JSON.stringify([
-      groups[0]?.cluster?.replicas.map(({ lag }) => String(lag)),
-      groups.map(hasAllReplicas),
-    ]);
-    if (!seenStates.has(state)) lastProgressTime = performance.now();
-    seenStates.add(state);
-    const isConfirmed = wasSettled && groups.every(isSettled);
-    wasSettled = groups.every(isSettled);
-    if (
-      !api.rules.scalesDeclaredConsumers &&
-      isLeftUnreplicated(groups) &&
-      performance.now() - lastProgressTime > consumerMigrationTimeoutMs
-    )
-      rejectDisturbedUpload(upload);
-    const timeoutMs = isMigratingConsumers(groups) ? migrationTimeoutMs : replicaStallTimeoutMs;
-    return isConfirmed || performance.now() - lastProgressTime > timeoutMs;
-  };
-  const read = () =>
-    retryRequest(api.connection, `Reading stream ${stream}`, neverAborted, () => readGroups(api, upload, replicas));
-  const groups = await poll(read, { delayMs: groupPollIntervalMs, isDone });
+  const isDisturbed = (groups: readonly Group[]) =>
+    upload.canRepeat === true && !api.rules.scalesDeclaredConsumers && isLeftUnreplicated(groups);
+  const obstacle = await awaitSettled(api, stream, {
+    ...lenientWait,
+    replicas,
+    consumers: listNeededConsumers(upload).map(({ name }) => name),
+    signal: neverAborted,
+    read: (send) => retryRequest(api.connection, `Reading stream ${stream}`, neverAborted, send),
+    stallTimeoutMs: (groups) => {
+      if (isDisturbed(groups)) return consumerMigrationTimeoutMs;
+      return isMigratingConsumers(groups) ? migrationTimeoutMs : lenientWait.stallTimeoutMs;
+    },
+  });
+  if (obstacle === undefined) return [];
+  const { groups } = obstacle;
+  if (isDisturbed(groups)) rejectDisturbedUpload(upload);
   if (groups[0]?.cluster?.leader === undefined)
     throw new BackupError('timeout', `Stream ${stream} has no leader after it was given ${replicas} replicas.`);
   const hold = () =>
@@ -176,7 +159,7 @@ async function awaitReplicas(api: JetStreamApi, upload: PlannedUpload, replicas:
       () => false,
     );
   const canOpen = isMigratingConsumers(groups) && (retention !== 'interest' || (await hold()));
-  return canOpen ? [] : groups.filter((group) => !isSettled(group));
+  return canOpen ? [] : groups.filter((group) => !hasAllReplicas(group) || group.cluster?.change !== undefined);
 }
 
 /** Returns whether the stream is replicated, but a consumer has been assigned to no other server. */

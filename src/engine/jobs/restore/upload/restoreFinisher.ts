@@ -1,5 +1,5 @@
 import { toBackupError, type PlainError } from '../../../errors';
-import type { StreamConfig, StreamInfo, StreamState } from '../../../model';
+import type { StreamConfig, StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { stepsFieldOf, type Advice } from '../../../nextStep';
 import type { Compared, Difference, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
@@ -11,19 +11,19 @@ import { reportWait, type OperationContext } from '../../run/operationContext';
 import { protectRestoredStream, protectScaledStream } from '../../server/crashProtection';
 import type { retryRequest } from '../../server/retryRequest';
 import { statisticsOfState } from '../../sets/verify/archiveStatistics';
+import type { WaitOptions } from '../../steps/awaitSettled';
 import { describeRelaxedLimit } from '../checks/findRelaxedLimits';
 import { describeDownServers, findDownReplicas, isReplicatedInterest } from '../checks/downServers';
 import { predictLimitRemovals } from '../checks/limitRemovals';
 import { findUploadMethod } from '../plan/chooseUploadMethod';
 import { withChangedConsumers } from '../plan/effects/consumerRecreation';
 import { createFailedResult, type PlannedStream, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
-import { awaitCatchUp } from './awaitCatchUp';
+import { awaitUploadedReplicas } from './awaitUploadedReplicas';
 import { compareRestoredStream, type RestoreComparison, type RestoreSuccessReply } from './compareRestoredStream';
 import { declareUnassignedConsumers } from './declareUnassignedConsumers';
 import { diffValues } from './diffValues';
 import { withEarlyMessages } from './earlyMessages';
 import { fillLastSequence } from './fillLastSequence';
-import { awaitConsumerReplicas } from './holdMessages';
 import { recreateConsumers } from './recreateConsumers';
 import { estimateReplicationSeconds, rejectDisturbedUpload, replicateStream } from './replicateStream';
 import { advanceFollowerConsumers } from './resumeFollowers';
@@ -134,9 +134,7 @@ export class RestoreFinisher {
       const found = await this.compareAndReplicate(upload, () =>
         withRetries(`Comparing stream ${name}`, () => this.compareAndFixConsumers(planned, upload, reply)),
       );
-      const lagging = await this.awaitUploadedReplicas(upload, () =>
-        withRetries(`Reading stream ${name}`, () => this.api.streamInfo(name)),
-      );
+      const lagging = await this.awaitReplicas(upload, (send) => withRetries(`Reading stream ${name}`, send));
       const isScaleUpProtected =
         !findUploadMethod(upload)?.isDeclaredAgain ||
         (await withRetries(`Reading stream ${name}`, () => protectScaledStream(this.api, name)));
@@ -192,19 +190,12 @@ export class RestoreFinisher {
   }
 
   /** Waits for the replicas with which a stream was uploaded, if it has several. */
-  private async awaitUploadedReplicas(upload: PlannedUpload, readInfo: () => Promise<StreamInfo>): Promise<Shortfall> {
+  private async awaitReplicas(upload: PlannedUpload, read: NonNullable<WaitOptions['read']>): Promise<Shortfall> {
     const { name, num_replicas: replicas = 1 } = upload.config;
-    const { messages, bytes } = upload.summary;
-    const needsConsumers = upload.openConfig?.retention === 'interest';
-    if (replicas <= 1 || (messages === 0 && !needsConsumers)) return noShortfall;
-    const wait = async () => {
-      const lagging = await awaitCatchUp({ name, replicas, bytes }, readInfo, this.ctx.signal);
-      return needsConsumers && lagging.differences.length === 0
-        ? await awaitConsumerReplicas(this.api, upload)
-        : lagging;
-    };
-    const usualSeconds = estimateReplicationSeconds(upload);
-    return await reportWait(this.ctx, { stream: name, reason: 'replicas', usualSeconds }, wait());
+    if (replicas <= 1 || (upload.summary.messages === 0 && upload.openConfig?.retention !== 'interest'))
+      return noShortfall;
+    const wait = { stream: name, reason: 'replicas' as const, usualSeconds: estimateReplicationSeconds(upload) };
+    return await reportWait(this.ctx, wait, awaitUploadedReplicas(this.api, upload, { signal: this.ctx.signal, read }));
   }
 
   /** Compares a stream. If it was uploaded with one replica, adds the others and compares again, because leaders can change. */

@@ -178,8 +178,8 @@ export class StreamRestorer {
     const temporary = new TemporaryLimits(upload, limits);
     // Only repeating a closed plain restore can finish it, so a record would offer a resolution that does not work.
     if (upload.openConfig && planned.isClosed && !planned.isRepair && !this.request.followsDeletion)
-      temporary.deferRecord(this.request, this.ctx.emit);
-    else await temporary.record(this.request, this.ctx.emit);
+      temporary.deferRecord(this.request, this.ctx.emit, this.api.rules.supportsClosedUpload);
+    else await temporary.record(this.request, this.ctx.emit, this.api.rules.supportsClosedUpload);
     const uploadResult = withSourceAddress(await this.uploadOncePlaced(planned, upload, limits, permits.lock), upload);
     if (
       uploadResult.error === undefined ||
@@ -330,7 +330,7 @@ export class StreamRestorer {
     const idleTimeoutOption = idleTimeoutMs === undefined ? {} : { idleTimeoutMs };
     const abortOptions = confirmedDeletions.includes(stream) ? { abortReplyTimeoutMs: cleanupAbortReplyTimeoutMs } : {};
     const { rules, clustered } = this.api;
-    const uploadedConfig = withRelaxedLimits(config, limits);
+    const uploadedConfig = withRelaxedLimits(config, limits, rules);
     const baseFields = { settings, serverVersion: rules.version, clustered, stream, config: uploadedConfig, state };
     const changes = {
       ...(index && { index }),

@@ -1,3 +1,4 @@
+import { withRestoreMark } from '../../../config/fields/marks';
 import { describePlannedValues, describeTemporaryValues } from '../../../config/fields/temporaryValue';
 import { hasPlaceholderSubject } from '../../../config/names/pausedSubject';
 import { BackupError, isBackupError, messageOf, toBackupError } from '../../../errors';
@@ -12,21 +13,21 @@ import { joinFirstNames } from '../../../util/text/format';
 import { RecordedOperation } from '../../journal/recordedOperation';
 import type { KnownServer } from '../../server/knownServer';
 import { retryRequest } from '../../server/retryRequest';
+import { pollIntervalMs } from '../../steps/awaitSettled';
+import { endUpload } from '../../steps/endUpload';
+import { holderName } from '../../steps/holdMessages';
+import { listLiftedLimits } from '../../steps/sizeLimits';
 import type { RelaxedLimit } from '../checks/findRelaxedLimits';
 import { findUploadMethod } from '../plan/chooseUploadMethod';
 import { listConsumers, listDurableConsumers, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
-import { awaitGroups, groupPollIntervalMs, readConsumerGroups } from './readGroups';
-import { returnToInterest } from './returnToInterest';
-import { listLimitsToSweep, sweepCopies } from './sweepCopies';
-import { noShortfall } from './withShortfall';
 
 /** Time in which a cluster assigns the next consumer of an archive, which it starts to do after its reply. */
 const consumerAssignmentTimeoutMs = 10_000;
 
 /**
- * The limits that are relaxed for one upload, and their record on disk, from which they can be set back if the process
- * is killed. The caller must call {@link reset} or {@link abandon} after {@link record}. No method throws.
+ * The limits that are relaxed for one upload, and their record on disk. After a kill, the record shows that the process has
+ * ended, and has the limits if the server stores no mark. The caller must call {@link reset} or {@link abandon} after {@link record}. No method throws.
  */
 export class TemporaryLimits {
   private operation: RecordedOperation | undefined;
@@ -37,10 +38,11 @@ export class TemporaryLimits {
     readonly limits: readonly RelaxedLimit[],
   ) {}
 
-  /** Writes the record. A failure is only a warning, because a restore must also work from a read-only location. */
+  /** Writes the record. A failure is at most a warning, because a restore must also work from a read-only location. */
   async record(
     { safetyFolder, settings, server }: RestoreRequest & { server: KnownServer },
     emit: Emit,
+    canMark: boolean,
   ): Promise<void> {
     if (this.limits.length === 0 || safetyFolder === undefined) return;
     const { name: stream } = this.upload.config;
@@ -54,6 +56,7 @@ export class TemporaryLimits {
         limits,
       });
     } catch (error) {
+      if (canMark) return;
       const text = `If the restore of stream ${stream} is interrupted, set ${describePlannedValues(limits)}, because the temporary change could not be recorded.`;
       emit({ kind: 'message', level: 'warning', text: `${text} ${messageOf(error)}` });
     }
@@ -73,50 +76,65 @@ export class TemporaryLimits {
     const { upload, limits } = this;
     const { config } = upload;
     if (limits.length === 0) return { differences: [] };
-    const update = (changes: Partial<StreamConfig>) =>
-      retry(api.connection, `Updating stream ${config.name}`, signal, async () => {
+    const { name: stream } = config;
+    const marked = withRestoreMark(config, limits);
+    let latest = marked;
+    const send = (sent: StreamConfig) =>
+      retry(api.connection, `Updating stream ${stream}`, signal, async () => {
         // A client may have opened a closed upload. Closing it again would make it look as if it had accepted no message.
-        const { subjects } = hasPlaceholderSubject(config) ? (await api.streamInfo(config.name)).config : config;
-        await api.updateStream({ ...config, ...(subjects && { subjects }), ...changes });
+        const { subjects } = hasPlaceholderSubject(config) ? (await api.streamInfo(stream)).config : config;
+        await api.updateStream({ ...sent, ...(subjects && { subjects }) });
+        latest = sent;
       });
-    const lifted = listLimitsToSweep(config, limits);
-    let remaining = limits;
     try {
-      let left = noShortfall;
-      if (limits.some(({ field }) => field === 'retention')) {
-        await assertConsumersExist(api, upload, signal);
-        await assertConsumersReplicated(api, upload, signal);
-        const names = (findUploadMethod(upload)?.ephemeralReplicas ? listConsumers(upload) : []).flatMap((each) =>
-          each.config.durable_name === undefined ? each.name : [],
-        );
-        const sizes = Object.fromEntries(lifted.map(({ field, relaxed }) => [field, relaxed]));
-        left = await returnToInterest(api, config, (retention) => update({ ...sizes, retention }), signal, names);
-        remaining = lifted;
-        if (lifted.length > 0) await sweepCopies(api, config.name, lifted, signal);
-      }
-      if (remaining.length > 0) await update({});
+      if (limits.some(({ field }) => field === 'retention')) await assertConsumersExist(api, upload, signal);
+      const restored = findUploadMethod(upload)?.ephemeralReplicas ? listConsumers(upload) : [];
+      const { warnings, keepsHolder } = await endUpload(marked, config, {
+        api,
+        stream,
+        signal,
+        send,
+        read: (request) => retry(api.connection, `Reading stream ${stream}`, signal, request),
+        durable: listDurableConsumers(upload).map(({ name }) => name),
+        ephemeral: restored.flatMap((each) => (each.config.durable_name === undefined ? each.name : [])),
+      });
       await this.operation?.end();
-      return left.nextSteps.length > 0 ? left : { differences: [] };
+      const differences = keepsHolder
+        ? diffValues('configuration', `consumer ${holderName}`, 'deleted', 'unconfirmed')
+        : [];
+      return { differences, ...(warnings.length > 0 && { nextSteps: warnings }) };
     } catch (thrown) {
       await this.writeDeferredRecord?.();
       await this.operation?.interrupt();
       const { message, serverCode } = toBackupError(thrown);
+      const remaining = limits.filter(({ field, relaxed }) => latest[field] === relaxed);
+      const canFinish = this.operation !== undefined || api.rules.supportsClosedUpload;
       const sentences = [
         // An update without the sweep would evict the backlog.
-        lifted.length > 0
+        listLiftedLimits(marked).length > 0
           ? `Stream ${config.name} still has ${describeTemporaryValues(remaining)}.`
           : `Set ${describePlannedValues(limits)} in stream ${config.name}, because the restore could not undo its temporary change.`,
         message,
         ...(isOutOfSpace(serverCode) ? ['Raise the storage limit, or lower max_bytes of another stream.'] : []),
-        ...(this.operation === undefined ? [] : ['To try again, finish the operation.']),
+        ...(canFinish ? ['To try again, finish the operation.'] : []),
       ];
       return {
-        differences: remaining.flatMap(({ field, planned, relaxed }) =>
-          diffValues('configuration', field, String(planned), String(relaxed)),
-        ),
+        differences:
+          remaining.length === 0
+            ? diffValues('configuration', 'mark of the restore', 'removed', 'unconfirmed')
+            : remaining.flatMap(({ field, planned, relaxed }) =>
+                diffValues('configuration', field, String(planned), String(relaxed)),
+              ),
         nextSteps: [sentences.join(' ')],
-        ...(this.operation && {
-          steps: [{ kind: 'resolve', stream: config.name, resolution: 'finish', location: this.operation.location }],
+        ...(canFinish && {
+          steps: [
+            {
+              kind: 'resolve',
+              stream,
+              resolution: 'finish',
+              ...(this.operation && { location: this.operation.location }),
+            },
+          ],
         }),
       };
     }
@@ -133,7 +151,7 @@ async function assertConsumersExist(api: JetStreamApi, upload: PlannedUpload, si
   let fewest = Infinity;
   let lastProgressTime = 0;
   const missing = await poll(() => listMissingConsumers(api, upload, signal), {
-    delayMs: groupPollIntervalMs,
+    delayMs: pollIntervalMs,
     isDone: ({ length }) => {
       if (length < fewest) lastProgressTime = performance.now();
       fewest = Math.min(fewest, length);
@@ -143,15 +161,6 @@ async function assertConsumersExist(api: JetStreamApi, upload: PlannedUpload, si
   if (missing.length === 0) return;
   const text = `Restore these consumers first, because interest retention would delete their messages: ${joinFirstNames(missing, 10)}.`;
   throw new BackupError('restoredDiffers', text);
-}
-
-/** @throws BackupError `timeout` if a replica still lacks a durable consumer, and would discard its messages under interest retention. */
-async function assertConsumersReplicated(api: JetStreamApi, upload: PlannedUpload, signal: AbortSignal): Promise<void> {
-  const { name, num_replicas: replicas = 1 } = upload.config;
-  if (replicas <= 1) return;
-  const current = { ...upload, config: { ...upload.config, retention: 'limits' as const } };
-  if (await awaitGroups(() => readConsumerGroups(api, current, replicas), signal)) return;
-  throw new BackupError('timeout', `The consumers of stream ${name} do not have all their replicas yet.`);
 }
 
 async function listMissingConsumers(api: JetStreamApi, upload: PlannedUpload, signal: AbortSignal): Promise<string[]> {

@@ -71,13 +71,16 @@ async function runRestore(request: UploadRequest, plan: RestorePlan, ctx: Operat
       ctx.wave?.interruptedUploads ??
       (safetyFolder === undefined ? [] : await findInterruptedUploads(safetyFolder, settings.context));
     await withWorkers(ctx, 'restore', (pool) => restoreAll(request, plan, toRestore, pool, recordResult, ctx));
-    for (const { stream, folder, limits } of earlier) {
-      const { upload } = toRestore.find(({ name }) => name === stream) ?? {};
-      const result = results.get(stream);
+    for (const { name, upload } of toRestore) {
+      const result = results.get(name);
       if (upload === undefined || result?.outcome !== 'restored') continue;
-      const inherited = listInheritedValues(upload, limits);
-      if (inherited.length === 0) await removeRecord(folder).catch(() => undefined);
-      else recordResult(withResetAdvice(result, inherited, safetyFolder));
+      const records = earlier.filter(({ stream }) => stream === name);
+      const inherited = listInheritedValues(
+        upload,
+        records.flatMap(({ limits = [] }) => limits),
+      );
+      if (inherited.length > 0) recordResult(withResetAdvice(result, inherited, safetyFolder));
+      else for (const { folder } of records) await removeRecord(folder).catch(() => undefined);
     }
   }
   const updates = plan.streams.filter((planned) => planned.action === 'update');

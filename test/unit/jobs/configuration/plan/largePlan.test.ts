@@ -34,7 +34,7 @@ describe(`a plan of ${streams} streams @full`, () => {
       ephemeral: consumers,
     };
     return new Planner(
-      { ...known, readErrors: unread, assigned: [], obsoleteStarts: new Map() },
+      { ...known, readErrors: unread, assigned: [], obsoleteStarts: new Map(), holdable: new Set() },
       { ...server, apiPrefix: '$JS.API', streams: new AccountStreams(existingStreams.map((info) => info.config)) },
     );
   };

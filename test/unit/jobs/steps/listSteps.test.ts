@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { hasApplyMark, withoutApplyMark } from '../../../../src/engine/config/fields/applyMark';
-import { describeSteps } from '../../../../src/engine/jobs/configuration/steps/describeSteps';
-import { listSteps } from '../../../../src/engine/jobs/configuration/steps/listSteps';
-import { isRequiredWait, type StreamChange } from '../../../../src/engine/jobs/configuration/steps/step';
+import { hasApplyMark, withoutApplyMark } from '../../../../src/engine/config/fields/marks';
+import { describeSteps } from '../../../../src/engine/jobs/steps/describeSteps';
+import { listSteps } from '../../../../src/engine/jobs/steps/listSteps';
+import { isRequiredWait, type StreamChange } from '../../../../src/engine/jobs/steps/step';
 import type { StreamConfig } from '../../../../src/engine/model';
 import { assertProperty } from '../../../support/properties';
 
@@ -59,11 +59,19 @@ function listRequests(input: StreamChange & { live: StreamConfig }) {
 function assertSafe(input: StreamChange & { live: StreamConfig; wanted: StreamConfig }): void {
   const requests = listRequests(input);
   assert.equal(requests.at(-1)?.after, input.wanted);
-  for (const { after } of requests.slice(0, -1)) assert.equal(after.max_msgs, input.live.max_msgs);
+  for (const { after } of requests.slice(0, -1))
+    if (after.max_msgs !== undefined || input.wanted.max_msgs !== undefined)
+      assert.equal(after.max_msgs, input.live.max_msgs);
   for (const { before, after, slow, hasWaited } of requests) {
     assert.ok(slow.length <= 1 && (slow.length === 0 || hasWaited), `${slow.join()} overlaps another change`);
     if (slow[0] === 'move' || (slow[0] === 'scale' && before.num_replicas === 1))
       assert.equal(after.retention, 'limits');
+    const addsReplicas = slow[0] === 'move' || Number(after.num_replicas) > Number(before.num_replicas);
+    if (addsReplicas && before.num_replicas !== 1)
+      assert.ok(
+        (after.max_msgs ?? Infinity) >= (before.max_msgs ?? Infinity),
+        'new replicas replay under a lower limit',
+      );
     assert.ok(!withoutApplyMark(after).subjects?.join().includes('CLOSED'));
     const isTemporary = after.retention === 'limits' && withoutApplyMark(after).retention === 'interest';
     const isPaused = after.subjects?.join().includes('CLOSED');

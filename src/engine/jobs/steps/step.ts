@@ -1,7 +1,8 @@
-import type { ConsumerConfig, StreamConfig } from '../../../model';
-import { serverRules } from '../../../nats/api/serverRules';
+import type { TemporaryValue } from '../../config/fields/temporaryValue';
+import type { ConsumerConfig, StreamConfig } from '../../model';
+import { serverRules } from '../../nats/api/serverRules';
 
-/** The changes of one apply to a stream and its consumers. */
+/** The changes to a stream and its consumers, in an apply or at the end of a restore. */
 export interface StreamChange extends StreamFacts {
   /** Undefined if the stream is created. */
   live: StreamConfig | undefined;
@@ -16,6 +17,10 @@ export interface StreamFacts {
   /** The stream's durable consumers on the server. They are needed only if its replicas or retention change. */
   liveConsumers: readonly ConsumerConfig[];
   hasEphemeralConsumers: boolean;
+  /** Whether the consumer of `holdMessages` can be created. It matters only for a stream with ephemeral consumers. Default: false. */
+  canHold?: boolean;
+  /** Whether the account rejects a stream without `max_bytes`. Default: false. */
+  isMaxBytesRequired?: boolean;
   version: string;
   clustered: boolean;
   /** The state of an earlier change of the stream's replicas, if it has not ended. */
@@ -30,18 +35,50 @@ export interface StreamFacts {
 export type UpdatePurpose = 'prepare' | 'scale' | 'move' | 'limits' | 'interest' | 'finish';
 
 export type Step =
-  /** Creates or updates the stream. The last such step sends its wanted configuration. */
-  | { kind: 'stream'; purpose: UpdatePurpose; config: StreamConfig }
+  | StreamStep
   /** Creates and updates the consumers of the change. */
   | { kind: 'consumers' }
   /** Gives consumers the replicas of their stream, or their own number again. */
   | { kind: 'replicateConsumers' | 'resetConsumers'; configs: ConsumerConfig[] }
+  /** Gives consumers the lower values that the stream's new `consumer_limits` require. Each entry has only those and its name. */
+  | { kind: 'limitConsumers'; configs: ConsumerConfig[] }
   /** Updates consumers without a change. */
   | { kind: 'declareConsumers'; configs: readonly ConsumerConfig[] }
-  /** Waits for all replicas of the stream and its consumers. An optional wait is short, and cannot fail. */
-  | { kind: 'wait'; isOptional?: true }
-  /** Makes an interest stream remove the messages that were finished under limits retention. */
-  | { kind: 'sweep' };
+  | WaitStep
+  | SweepStep;
+
+/** Creates or updates the stream. The last such step sends its wanted configuration. */
+export interface StreamStep {
+  kind: 'stream';
+  purpose: UpdatePurpose;
+  config: StreamConfig;
+  /** Present if the request needs the precautions of `returnToInterest`. */
+  protectsConsumers?: true;
+}
+
+/** Waits for all replicas of the stream and its consumers. */
+export interface WaitStep {
+  kind: 'wait';
+  /** Present if the wait is short, and cannot fail. */
+  isOptional?: true;
+  /** Present for a new stream, which a server that is offline must not hold up. See `WaitGoal`. */
+  until?: 'consumers' | 'replicas';
+}
+
+/** Makes an interest stream remove the messages that it has kept under limits retention. */
+export interface SweepStep {
+  kind: 'sweep';
+  /** The size limits that are set back afterward. */
+  lifted: TemporaryValue[];
+  /** Whether those must remove no message at all. Otherwise they may remove what they would have removed without the steps. */
+  mustFit: boolean;
+}
+
+export interface StepResult {
+  warnings: string[];
+  /** Whether the consumer of `holdMessages` may remain. */
+  keepsHolder?: boolean;
+}
 
 export function isRequiredWait(step: Step): boolean {
   return step.kind === 'wait' && !step.isOptional;
@@ -49,6 +86,14 @@ export function isRequiredWait(step: Step): boolean {
 
 export function replicasOf(stream: StreamConfig): number {
   return Number(stream.num_replicas) || 1;
+}
+
+/** Returns whether a server leaves the ephemeral consumers of a stream with one replica when that gets interest retention. */
+export function endangersEphemeralConsumers(
+  stream: StreamConfig,
+  { version, clustered }: Pick<StreamFacts, 'version' | 'clustered'>,
+): boolean {
+  return clustered && replicasOf(stream) > 1 && !serverRules(version).retentionUpdateScalesConsumers;
 }
 
 /** A replica of an interest stream discards messages until it has their consumer. */

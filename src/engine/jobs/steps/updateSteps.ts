@@ -1,23 +1,34 @@
 import {
   hasApplyMark,
+  isUnfinishedCreation,
   listTemporaryFields,
   previousValuesOf,
   withApplyMark,
   withoutApplyMark,
   type TemporaryField,
-} from '../../../config/fields/applyMark';
-import { hasWrongReplicas } from '../../../config/fields/consumerSettings';
-import { isSameValue } from '../../../config/fields/differences';
-import { sourceIdOf } from '../../../config/fields/sourceId';
-import { effectiveSubjects, intersectFilters } from '../../../config/names/subjects';
-import { toUserConfiguration } from '../../../config/text/canonicalJson';
-import { subjectConfigOf } from '../../../config/verdict/server/accountStreams';
-import { toNormalForm } from '../../../config/verdict/server/normalForm';
-import { findUncoveredSubjects, gainsSubjects } from '../../../config/verdict/server/subjectChecks';
-import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../model';
-import { serverRules } from '../../../nats/api/serverRules';
-import { joinNames } from '../../../util/text/format';
-import { awaitNewConsumers, dependsOnEarlierChange, isRequiredWait, replicasOf } from './step';
+} from '../../config/fields/marks';
+import { hasWrongReplicas } from '../../config/fields/consumerSettings';
+import { isSameValue } from '../../config/fields/differences';
+import { sourceIdOf } from '../../config/fields/sourceId';
+import { mirrorAndSourcesOf } from '../../config/names/origins';
+import { effectiveSubjects, intersectFilters } from '../../config/names/subjects';
+import { toUserConfiguration } from '../../config/text/canonicalJson';
+import { subjectConfigOf } from '../../config/verdict/server/accountStreams';
+import { toNormalForm } from '../../config/verdict/server/normalForm';
+import { findUncoveredSubjects, gainsSubjects } from '../../config/verdict/server/subjectChecks';
+import type { ConsumerConfig, StreamConfig } from '../../model';
+import { serverRules } from '../../nats/api/serverRules';
+import { joinNames } from '../../util/text/format';
+import { findLimitedValues } from './findLimitedValues';
+import { createInterestStep, createSweepStep, needsInterestStep } from './interestSteps';
+import { changesReplay, hasNewPlacement, listLiftableLimits, listSizeLimits, mayEvict } from './sizeLimits';
+import {
+  awaitNewConsumers,
+  dependsOnEarlierChange,
+  endangersEphemeralConsumers,
+  isRequiredWait,
+  replicasOf,
+} from './step';
 import type { Step, StreamChange, UpdatePurpose } from './step';
 
 /**
@@ -33,6 +44,8 @@ export class UpdateSteps {
   private temporary: TemporaryField[];
   /** Whether the requests carry the mark, because a later apply would not otherwise know that steps remain. */
   private isMarked: boolean;
+  /** The configuration from which new replicas must not differ until they are ready. Undefined if they replay no log. */
+  private replayed: StreamConfig | undefined;
   private readonly scale: number;
   private readonly isMove: boolean;
   private readonly endsInterest: boolean;
@@ -57,23 +70,34 @@ export class UpdateSteps {
     const { change, wanted, steps } = this;
     const narrow = this.listNarrowConsumers();
     const resets = this.listConsumerResets(narrow);
+    const isCreation = isUnfinishedCreation(this.live);
     // An unfinished creation is closed without a temporary retention.
     const isClosed = this.temporary.includes('subjects') && !this.temporary.includes('retention');
     const gainsInterest = this.startsInterest && change.consumers.some(gainsSubjects);
-    const areConsumersFirst = this.gainsInputForConsumers() || gainsInterest || isClosed || resets.length > 0;
+    const areConsumersFirst =
+      this.gainsInputForConsumers() || gainsInterest || isClosed || isCreation || resets.length > 0;
     this.isMarked ||= resets.length > 0;
+    const limited = change.consumers.flatMap(({ live, wanted: consumer }) => {
+      const values = live?.durable_name && findLimitedValues(live, consumer, wanted);
+      return values ? { durable_name: live.durable_name!, ...values } : [];
+    });
+    if (limited.length > 0) steps.push({ kind: 'limitConsumers', configs: limited });
     if (narrow.length > 0) {
       const configs = narrow.map((config) => withApplyMark(toUserConfiguration(config), ['num_replicas']));
       steps.push({ kind: 'replicateConsumers', configs }, { kind: 'wait' });
     }
     this.changeReplicas();
+    if (!isCreation) this.returnToInterest();
     const own: Step[] = change.consumers.length > 0 ? [{ kind: 'consumers' }] : [];
     if (areConsumersFirst) {
       this.prepareForConsumers();
       steps.push(...own);
       if (resets.length > 0) steps.push({ kind: 'resetConsumers', configs: resets });
-      if (change.consumers.some(({ live }) => live === undefined)) steps.push(...awaitNewConsumers(wanted));
+      if (isCreation && this.temporary.includes('retention') && replicasOf(wanted) > 1)
+        steps.push({ kind: 'wait', until: 'consumers' });
+      else if (change.consumers.some(({ live }) => live === undefined)) steps.push(...awaitNewConsumers(wanted));
     }
+    if (isCreation) this.returnToInterest();
     this.finish();
     if (!areConsumersFirst) steps.push(...own);
     if (steps.at(-1)?.kind === 'wait') steps.pop();
@@ -83,24 +107,59 @@ export class UpdateSteps {
   /** Removes replicas first and adds them last, so that the previous placement never has to admit more of them. */
   private changeReplicas(): void {
     const { from, wanted, scale, isMove } = this;
-    const isRelocation = this.needsRelocation();
     if (scale < 0) this.sendAndWait('scale', ['num_replicas']);
-    if (isRelocation) {
-      this.useTemporaryValues([from, wanted].some(mayEvict) ? ['retention', 'subjects'] : ['retention']);
+    const hasLog = replicasOf(this.config) > 1;
+    const removedLimits = listSizeLimits(from).filter((field) => !listSizeLimits(wanted).includes(field));
+    // New replicas must replay the log under the retention with which it was written, unless they would drop its messages.
+    const scalesFirst = this.endsInterest && scale > 0 && !isMove && hasLog;
+    if (scalesFirst) this.scaleUp();
+    if (this.needsRelocation()) {
+      this.take(removedLimits);
+      this.useTemporaryValues(['retention', ...this.listBacklogProtection()]);
       this.sendAndWait('limits', []);
     }
-    if (this.endsInterest) this.sendAndWait('limits', ['retention']);
+    if (this.endsInterest) this.sendAndWait('limits', ['retention', ...removedLimits]);
     if (isMove) {
       this.declareSingleReplicaConsumers();
       this.sendAndWait('move', ['placement']);
     }
-    if (scale > 0) this.sendAndWait('scale', ['num_replicas', 'placement']);
-    if (wanted.retention !== 'interest' || this.startsInterest) return;
-    if (this.temporary.includes('retention')) {
-      this.temporary = this.temporary.filter((field) => field !== 'retention');
-      this.sendAndWait('interest', []);
+    if (scale > 0 && !scalesFirst) this.scaleUp();
+    if (hasLog && (isMove || (scale > 0 && !scalesFirst))) this.replayed = this.config;
+  }
+
+  /** On 2.15.4, the new replicas of an interest stream that goes from two to four drop its whole backlog. They keep it by way of three. */
+  private scaleUp(): void {
+    const { config, wanted, change } = this;
+    const hasInterest = config.retention === 'interest' && !this.temporary.includes('retention');
+    const isAtRisk = hasInterest && serverRules(change.version).newReplicasDropInterestMessages;
+    if (isAtRisk && replicasOf(config) === 2 && replicasOf(wanted) > 3) {
+      this.config = { ...config, num_replicas: 3 };
+      this.sendAndWait('scale', ['placement']);
     }
-    if (isRelocation || hasApplyMark(this.live)) this.steps.push({ kind: 'sweep' });
+    this.sendAndWait('scale', ['num_replicas', 'placement']);
+  }
+
+  /** Returns the temporary values that keep finished messages from evicting the backlog under limits retention. */
+  private listBacklogProtection(): TemporaryField[] {
+    const { config, wanted, change } = this;
+    if (![config, wanted].some(mayEvict)) return [];
+    // After a kill, an application that declares its stream would set lifted limits back too early. A pause has no such risk.
+    if (mirrorAndSourcesOf(config).length === 0) return ['subjects'];
+    const lifted = mayEvict(config) ? listLiftableLimits(config, change.isMaxBytesRequired) : [];
+    return mayEvict(withApplyMark(config, lifted)) ? ['subjects'] : lifted;
+  }
+
+  private returnToInterest(): void {
+    const { live, wanted, change, steps, temporary } = this;
+    if (wanted.retention !== 'interest' || this.startsInterest) return;
+    const isRelaxed = temporary.includes('retention');
+    const marked = this.mark(isRelaxed ? temporary : [...temporary, 'retention']);
+    if (isRelaxed || needsInterestStep(live, change)) {
+      steps.push(createInterestStep(marked, change));
+      if (change.clustered) steps.push({ kind: 'wait' });
+    }
+    this.temporary = temporary.filter((field) => field !== 'retention');
+    if (isRelaxed || hasApplyMark(live)) steps.push(createSweepStep(marked));
   }
 
   /**
@@ -136,20 +195,32 @@ export class UpdateSteps {
 
   /** Sends the wanted configuration, with the latest request if nothing has to come between the two. */
   private finish(): void {
-    const { wanted, steps, startsInterest } = this;
+    const { wanted, change, steps, startsInterest, replayed } = this;
     const latest = steps.findLast(({ kind }) => kind !== 'wait');
-    if (latest?.kind === 'stream' && !this.isMarked && !startsInterest) latest.config = wanted;
-    else steps.push({ kind: 'stream', purpose: startsInterest ? 'interest' : 'finish', config: wanted });
-    if (startsInterest && this.change.clustered && replicasOf(wanted) > 1) steps.push({ kind: 'wait' });
+    const mustWait = this.isMarked || startsInterest || (replayed !== undefined && changesReplay(replayed, wanted));
+    if (latest?.kind === 'stream' && !mustWait) latest.config = wanted;
+    else if (!startsInterest) steps.push({ kind: 'stream', purpose: 'finish', config: wanted });
+    else {
+      const protects = change.hasEphemeralConsumers && change.canHold && endangersEphemeralConsumers(wanted, change);
+      steps.push({ kind: 'stream', purpose: 'interest', config: wanted, ...(protects && { protectsConsumers: true }) });
+      if (change.clustered && replicasOf(wanted) > 1) steps.push({ kind: 'wait' });
+    }
   }
 
   /** Adds a request that gives some fields their wanted value. */
   private send(purpose: UpdatePurpose, fields: readonly string[]): void {
+    this.take(fields);
+    this.steps.push({ kind: 'stream', purpose, config: this.isMarked ? this.mark(this.temporary) : this.config });
+  }
+
+  /** Gives some fields their wanted value in the next request. */
+  private take(fields: readonly string[]): void {
     this.config = { ...this.config, ...Object.fromEntries(fields.map((field) => [field, this.wanted[field]])) };
-    const config = this.isMarked
-      ? withApplyMark(this.config, this.temporary, previousValuesOf(this.live))
-      : this.config;
-    this.steps.push({ kind: 'stream', purpose, config });
+  }
+
+  private mark(fields: readonly TemporaryField[]): StreamConfig {
+    const { live } = this;
+    return withApplyMark(this.config, fields, isUnfinishedCreation(live) ? undefined : previousValuesOf(live));
   }
 
   private useTemporaryValues(fields: readonly TemporaryField[]): void {
@@ -167,10 +238,10 @@ export class UpdateSteps {
     const { from, wanted, change, isMove, scale } = this;
     const rules = serverRules(change.version);
     const hasInterestRetention = from.retention === 'interest' && wanted.retention === 'interest';
-    // A stream that already has several replicas gains more without a loss.
+    // See `scaleUp` for a stream that already has several replicas.
     const isAtRisk = hasInterestRetention && (isMove || (scale > 0 && replicasOf(from) === 1));
-    // An older server would leave an ephemeral consumer with one replica, which is the greater risk there.
-    const keepsConsumers = rules.retentionUpdateScalesConsumers || !change.hasEphemeralConsumers;
+    // Without the hold, an older server would leave an ephemeral consumer with one replica, which is the greater risk there.
+    const keepsConsumers = rules.retentionUpdateScalesConsumers || !change.hasEphemeralConsumers || !!change.canHold;
     return isAtRisk && rules.limitsRetentionProtectsReplicas && keepsConsumers;
   }
 
@@ -242,24 +313,11 @@ export function findMissingInterest(
 ): string | undefined {
   const names = unapplied.filter(gainsSubjects).map((each) => each.wanted.durable_name ?? '');
   if (names.length === 0 || wanted?.retention !== 'interest') return undefined;
-  return live === undefined || gainsInput(withoutApplyMark(live), wanted)
-    ? `It would discard the messages of its new subjects or sources, so it needs these consumers: ${joinNames(names)}.`
+  return live === undefined || isUnfinishedCreation(live) || gainsInput(withoutApplyMark(live), wanted)
+    ? `It would discard ${wanted.mirror ? 'the messages that it copies' : 'the messages of its new subjects or sources'}, so it needs these consumers: ${joinNames(names)}.`
     : undefined;
-}
-
-/** Returns whether a size limit removes old messages. Under limits retention, finished messages would then evict the backlog. */
-function mayEvict(config: StreamConfig): boolean {
-  const isLimited = (field: string) => Number(config[field] ?? 0) > 0;
-  if (config['discard'] !== 'new') return ['max_msgs', 'max_bytes', 'max_msgs_per_subject'].some(isLimited);
-  return isLimited('max_msgs_per_subject') && config['discard_new_per_subject'] !== true;
 }
 
 function losesSubjects({ live, wanted }: StreamChange['consumers'][number]): boolean {
   return live !== undefined && gainsSubjects({ live: wanted, wanted: live });
-}
-
-/** Returns whether the server selects all replicas again. Removing a placement moves nothing. */
-function hasNewPlacement(live: StreamConfig, wanted: StreamConfig): boolean {
-  const placementOf = ({ placement }: JsonObject) => toNormalForm('stream', { placement }).placement;
-  return placementOf(wanted) !== null && !isSameValue('placement', placementOf(live), placementOf(wanted));
 }

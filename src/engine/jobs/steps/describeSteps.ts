@@ -1,6 +1,7 @@
-import { listTemporaryFields } from '../../../config/fields/applyMark';
-import type { ConsumerConfig, StreamConfig } from '../../../model';
-import { countOf, joinFirstNames } from '../../../util/text/format';
+import { listTemporaryFields } from '../../config/fields/marks';
+import type { ConsumerConfig, StreamConfig } from '../../model';
+import { countOf, joinFirstNames } from '../../util/text/format';
+import { listLiftedLimits } from './sizeLimits';
 import { isRequiredWait, replicasOf, type Step, type StreamChange, type UpdatePurpose } from './step';
 
 /** Returns one sentence for each request of an update. Undefined if the stream is sent once, then its consumers, without a wait. */
@@ -21,7 +22,12 @@ export function describeSteps({ live }: StreamChange, steps: readonly Step[]): s
 
 function describeUpdate(purpose: UpdatePurpose, previous: StreamConfig, config: StreamConfig): string {
   const temporary = listTemporaryFields(config);
-  const pause = temporary.includes('subjects') ? 'Pause the publishers, set' : 'Set';
+  const isLifted = listLiftedLimits(config).length > 0;
+  const pause = temporary.includes('subjects')
+    ? 'Pause the publishers, set'
+    : isLifted
+      ? 'Lift the size limit, set'
+      : 'Set';
   switch (purpose) {
     case 'prepare':
       return 'Prepare the stream for its consumers';
@@ -61,6 +67,8 @@ function describeOther(step: Exclude<Step, { kind: 'stream' | 'wait' }>): string
       return step.configs.every(({ num_replicas: own }) => own === 0)
         ? `Leave num_replicas of ${namesOf(step.configs)} at 0`
         : `Set num_replicas of ${namesOf(step.configs)} back`;
+    case 'limitConsumers':
+      return `Bring ${namesOf(step.configs)} within the new consumer_limits`;
     case 'declareConsumers':
       return 'Update the consumers without a change, so that they can move';
     case 'sweep':
