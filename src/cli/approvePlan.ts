@@ -25,7 +25,7 @@ interface PlanToApprove {
   /** The entries of `destroyed` that are only recreated, and keep their messages. */
   merged?: readonly string[];
   /** The entries of `destroyed` that lose no message, but whose restore may still be running. */
-  unproven?: readonly string[] | undefined;
+  mayBeRunning?: readonly string[] | undefined;
   /** The effects of configuration changes on entries of `destroyed`. */
   confirmations?: readonly Confirmation[] | undefined;
   /** Returns `confirmations` with current counts. It is called before each name is typed, because a prompt can stay open for long. */
@@ -116,10 +116,14 @@ function describeWildcard({ command }: Invocation): string {
 
 /** Returns the effects on a stream. A restore either recreates it in a merge, or deletes its messages. */
 function listEffects(
-  { confirmations = [], merged = [], unproven = [] }: Pick<PlanToApprove, 'confirmations' | 'merged' | 'unproven'>,
+  {
+    confirmations = [],
+    merged = [],
+    mayBeRunning = [],
+  }: Pick<PlanToApprove, 'confirmations' | 'merged' | 'mayBeRunning'>,
   stream: string,
 ): Confirmation[] {
-  if (unproven.includes(stream)) return [];
+  if (mayBeRunning.includes(stream)) return [];
   const own = confirmations.filter((each) => each.stream === stream);
   return own.length > 0 ? own : [{ kind: merged.includes(stream) ? 'recreates' : 'deletesMessages', stream }];
 }
@@ -168,7 +172,10 @@ async function promptForApproval(
     for (const name of streams.filter((each) => context === undefined || !merged.includes(each))) {
       const confirmations = (await plan.recount?.()) ?? plan.confirmations;
       const effects = describeEffects(listEffects({ ...plan, confirmations }, name));
-      await requireName(`${effects || `The restore of ${name} must have ended.`} Type its name to confirm:`, name);
+      await requireName(
+        `${effects || `Make sure that the restore of ${name} has ended.`} Type its name to confirm:`,
+        name,
+      );
     }
   } finally {
     terminal.close();

@@ -58,7 +58,10 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
     operations,
     ctx,
   );
-  const streamCount = new Set(operations.map(({ stream }) => stream)).size;
+  const { streams, exclude } = invocation;
+  const unrecorded = resolution === 'finish' ? await planUnrecordedRestores({ ...request, streams, exclude }, ctx) : [];
+  plans.push(...unrecorded);
+  const streamCount = new Set(operations.map(({ stream }) => stream)).size + unrecorded.length;
   return await runPlans(invocation, request, { plans, streamCount, problems: [...problems, ...unplanned] }, ctx);
 }
 
@@ -113,10 +116,10 @@ async function runPlans(
   }
   const destroyed = listStreamsToConfirm(plans);
   const question = `${resolution === 'finish' ? 'Finish' : 'Roll back'} ${countText}?`;
-  const unproven = plans.flatMap(({ limitReset, operation }) =>
+  const mayBeRunning = plans.flatMap(({ limitReset, operation }) =>
     limitReset?.removesMessages === false ? operation.stream : [],
   );
-  await approvePlan(invocation, { lines, question, destroyed, unproven }, ctx.signal);
+  await approvePlan(invocation, { lines, question, destroyed, mayBeRunning }, ctx.signal);
 
   const otherLocations = [findBackupLocation(invocation)];
   const startTime = performance.now();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
-import { connect, type NatsConnection, type StreamInfo } from 'nats';
+import { AckPolicy, connect, type NatsConnection, type StreamInfo } from 'nats';
 import { withMark } from '../../../src/engine/config/fields/marks';
 import { runWithHold } from '../../support/cli/runWithHold';
 import { findPrintedCommand, useConfigurationTool, useToolWithServer } from '../../support/cli/useConfigurationTool';
@@ -76,6 +76,32 @@ describe('an interest stream whose restore has not created its consumer', () => 
     assert.deepEqual(await readState(), ['limits', 3]);
   });
 
+  it('keeps the backlog of a mirror in the restore of a backup that exceeds its lifted limit @quick', async () => {
+    await withClient(tool.url(), async (client, jsm) => {
+      await jsm.streams.add({ name: 'ORIGIN', subjects: ['origin.*'] });
+      for (let count = 0; count < 25; count += 1)
+        await client.jetstream().publish(count < 5 ? 'origin.needed' : 'origin.other');
+      const mirror = { name: 'JOBS', mirror: { name: 'ORIGIN' }, retention: 'interest', max_msgs: 10 };
+      await requestApi(
+        client,
+        'STREAM.CREATE.JOBS',
+        withMark('restore', mirror, { retention: 'limits', max_msgs: -1 }),
+      );
+      await jsm.consumers.add('JOBS', {
+        durable_name: 'C',
+        ack_policy: AckPolicy.Explicit,
+        filter_subject: 'origin.needed',
+      });
+      await eventually(async () => assert.deepEqual(await readState(), ['limits', 25]));
+      await tool.run(0, 'backup', '--directory', 'backups');
+      await jsm.streams.delete('JOBS');
+      await tool.run(0, 'restore', '--stream', 'JOBS', '--yes', '--directory', 'backups');
+      assert.deepEqual((await jsm.streams.info('JOBS', { subjects_filter: '>' })).state.subjects, {
+        'origin.needed': 5,
+      });
+    });
+  });
+
   it('is neither saved nor opened through its mark while it is closed', async () => {
     await upload({ subjects: ['_JETSTREAM_BACKUP_PAUSED_1_UPLOAD_0'] });
     await tool.run(1, 'backup', '--directory', 'backups');
@@ -146,7 +172,7 @@ for (const version of natsServerVersions.slice(-2)) {
 
     it('is saved with its own values, reported and finished on another machine', async () => {
       const report =
-        /restore of stream JOBS is in progress or did not finish, so it has retention limits instead of interest and max_msgs -1 instead of 100[^]*--resolve finish/;
+        /restore of stream JOBS is in progress or did not finish, so the stream has retention limits instead of interest and max_msgs -1 instead of 100[^]*--resolve finish/;
       assert.match((await tool.run(0, 'backup', '--directory', 'nightly')).out, report);
       assertOwnValuesIn(tool, 'nightly');
       await tool.run(0, 'export', 'exported');
@@ -154,7 +180,6 @@ for (const version of natsServerVersions.slice(-2)) {
       assert.match((await tool.run(3, 'drift', 'nats')).out, report);
       assert.match((await tool.run(8, 'assess', '--directory', 'nightly')).out, report);
       assert.match((await tool.run(3, 'restore', '--existing', 'skip', '--yes', '--directory', 'nightly')).out, report);
-      rmSync(tool.folder('first'), { recursive: true });
       await tool.run(0, ...finish, '--directory', 'nightly', '--confirm', 'JOBS');
       await assertFinished();
     });

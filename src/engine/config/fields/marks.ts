@@ -30,7 +30,15 @@ export function closedSubjectOf(stream: string): string {
 
 function usualValuesOf({ name }: JsonObject): JsonObject {
   const subjects = [closedSubjectOf(typeof name === 'string' ? name : '')];
-  return { retention: 'limits', subjects, sources: null, num_replicas: 0, max_msgs: -1, max_bytes: -1 };
+  return {
+    retention: 'limits',
+    subjects,
+    sources: null,
+    num_replicas: 0,
+    max_msgs: -1,
+    max_bytes: -1,
+    max_consumers: -1,
+  };
 }
 
 /**
@@ -137,9 +145,9 @@ export function withoutApplyMark<T extends JsonObject>(config: T): T {
   return hasApplyMark(config) ? withoutMark(config) : config;
 }
 
-/** Returns the configuration that a backup records. @param isPutBack Whether the backup serves a swap of its stream. */
-export function toSavedConfig<T extends JsonObject>(config: T, isPutBack = false): T {
-  return isPutBack ? withoutApplyMark(config) : withoutMark(config);
+/** Returns the configuration that a backup records. @param keepsRestoreMark Whether the backup serves a swap of its stream. */
+export function toSavedConfig<T extends JsonObject>(config: T, keepsRestoreMark = false): T {
+  return keepsRestoreMark ? withoutApplyMark(config) : withoutMark(config);
 }
 
 /** Returns the replicas and the placement that a stream had before its unfinished apply, or else those that it has. */

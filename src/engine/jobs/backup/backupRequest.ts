@@ -80,7 +80,7 @@ export interface StartedBackupRequest extends BackupRequest {
 }
 
 /** Returns whether a backup may put its stream back, which must then have the temporary values of an unfinished restore again. */
-export function isPutBack({ safety, isForPlanning }: Pick<BackupRequest, 'safety' | 'isForPlanning'>): boolean {
+export function keepsRestoreMark({ safety, isForPlanning }: Pick<BackupRequest, 'safety' | 'isForPlanning'>): boolean {
   return safety !== undefined || isForPlanning === true;
 }
 

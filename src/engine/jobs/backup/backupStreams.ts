@@ -19,7 +19,7 @@ import { listUnavailableStreams } from '../server/findAssignedStream';
 import { hasNoConsumers } from '../server/hasNoConsumers';
 import { createLoadedStreamError } from '../server/loadedStreams';
 import { findShortLeader, shortLeaderError } from '../server/shortLeader';
-import { isPutBack, type BackupRequest } from './backupRequest';
+import { keepsRestoreMark, type BackupRequest } from './backupRequest';
 import type { StreamBackup } from './buildBackupManifest';
 import { mergeIntoErrorField, offlineConsumersError } from './incompleteBackup';
 
@@ -89,7 +89,10 @@ export async function writeConfigurations(
   signal: AbortSignal,
 ): Promise<StreamBackup[]> {
   return await inParallel(streams, maxConcurrentStreams, async (listed) => {
-    const info = { ...listed, config: toSavedConfig(request.configBeforePause ?? listed.config, isPutBack(request)) };
+    const info = {
+      ...listed,
+      config: toSavedConfig(request.configBeforePause ?? listed.config, keepsRestoreMark(request)),
+    };
     const name = info.config.name;
     try {
       throwIfAborted(signal, `The backup of stream ${name}`);

@@ -15,6 +15,6 @@ export function findUnfinishedRestoreError(config: StreamConfig | undefined): Ba
   if (config === undefined || !isUnfinishedRestore(config)) return undefined;
   const { name: stream } = config;
   const values = describeTemporaryValues(listTemporaryValues(config));
-  const text = `A restore of stream ${stream} is in progress or did not finish${values && `, so it has ${values}`}. Wait for that restore, or finish it.`;
+  const text = `A restore of stream ${stream} is in progress or did not finish${values && `, so the stream has ${values}`}. Wait for that restore, or finish it.`;
   return new BackupError('changedMeanwhile', text, { steps: [{ kind: 'resolve', stream, resolution: 'finish' }] });
 }

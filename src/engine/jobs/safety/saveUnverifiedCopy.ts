@@ -46,7 +46,7 @@ export async function saveUnverifiedCopy(
                   folder,
                   encryption,
                   configBeforePause,
-                  isPutBack: true,
+                  keepsRestoreMark: true,
                   noConsumers: false,
                   idleTimeoutMs: defaultIdleTimeoutMs,
                   ...sizes,

@@ -5,6 +5,7 @@ import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
 import { poll } from '../../util/async/retry';
 import { joinNames } from '../../util/text/format';
+import { isOutage } from '../server/outages';
 import { hasQuorum, listAbsentServers, ReplicaWatch, type Group, type WaitGoal } from './replicaWatch';
 import { replicasOf } from './step';
 
@@ -18,7 +19,7 @@ export const defaultStallTimeoutMs = 60_000;
  * The options for a stream that must become usable although a server is down, such as an upload. A server retries a stalled
  * catch-up within their timeout.
  */
-export const lenientWait = { excusesOffline: true, stallTimeoutMs: 45_000 };
+export const uploadWait = { excusesOffline: true, stallTimeoutMs: 45_000 };
 
 export interface WaitOptions extends WaitGoal {
   signal: AbortSignal;
@@ -49,8 +50,9 @@ export async function awaitSettled(
   stream: string,
   options: WaitOptions,
 ): Promise<Obstacle | undefined> {
-  const { signal, until, consumers, read = readPatiently, stallTimeoutMs = defaultStallTimeoutMs } = options;
+  const { signal, until, consumers, stallTimeoutMs = defaultStallTimeoutMs } = options;
   const what = `Waiting for the replicas of stream ${stream}`;
+  const { read = (send) => readOrDescribeError(send, options.excusesOffline) } = options;
   const watch = new ReplicaWatch(options);
   const checkListing = createListingCheck(api, watch);
   const check = async () => {
@@ -93,14 +95,18 @@ export async function assertSettles(api: JetStreamApi, stream: string, options: 
   throw new BackupError('timeout', text.flat().join(' '));
 }
 
-/** Returns the text of a timeout or a rejection as the obstacle of a reading. */
-export async function readPatiently(send: () => Promise<string | undefined>): Promise<string | undefined> {
+/** Returns the text of a timeout or a rejection as the obstacle of a reading, and on request that of any outage. */
+export async function readOrDescribeError(
+  send: () => Promise<string | undefined>,
+  excusesOutage = false,
+): Promise<string | undefined> {
   try {
     return await send();
   } catch (thrown) {
-    const { code, message } = toBackupError(thrown);
-    if (code !== 'timeout' && code !== 'serverError') throw thrown;
-    return message;
+    const error = toBackupError(thrown);
+    if (error.code === 'timeout' || error.code === 'serverError' || (excusesOutage && isOutage(error)))
+      return error.message;
+    throw thrown;
   }
 }
 

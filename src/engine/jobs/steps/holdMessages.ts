@@ -5,8 +5,8 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { numberOf, objectOf } from '../../nats/api/replies';
 import { neverAborted } from '../../util/async/abort';
 import { withFinalPeriod } from '../../util/text/format';
-import { retryRequest, retryUntilReply } from '../server/retryRequest';
-import { awaitSettled, lenientWait, type Obstacle } from './awaitSettled';
+import { retryUntilReply } from '../server/retryRequest';
+import { awaitSettled, uploadWait, type Obstacle } from './awaitSettled';
 
 /** Name of the consumer of {@link holdMessages}. */
 export const holderName = '_JETSTREAM_BACKUP_HOLD';
@@ -35,7 +35,7 @@ export async function holdMessages(api: JetStreamApi, config: StreamConfig): Pro
     !(await awaitConsumers(api, config, [holderName], neverAborted)) && (await api.findConsumer(stream, holderName));
   if (await isHeld().catch(() => false)) return;
   await deleteHolder(api, stream);
-  throw new BackupError('timeout', 'It did not get all its replicas in time.');
+  throw new BackupError('timeout', `Consumer ${holderName} did not get all its replicas in time.`);
 }
 
 /** Waits until every replica of a stream has these consumers, unless its server is offline. */
@@ -46,12 +46,11 @@ export function awaitConsumers(
   signal: AbortSignal,
 ): Promise<Obstacle | undefined> {
   return awaitSettled(api, name, {
-    ...lenientWait,
+    ...uploadWait,
     until: 'consumers',
     consumers,
     replicas,
     signal,
-    read: (send) => retryRequest(api.connection, `Reading stream ${name}`, signal, send),
   });
 }
 

@@ -2,7 +2,7 @@ import { hasRestoreMark, listTemporaryFields, withApplyMark } from '../../config
 import type { StreamConfig } from '../../model';
 import { serverRules } from '../../nats/api/serverRules';
 import { listEndingSteps } from './interestSteps';
-import { hasFilter, listLiftedLimits, listLimitsToLift } from './sizeLimits';
+import { hasFilter, listLiftedLimits, listLimitsToLift, withRoomForSweep } from './sizeLimits';
 import { awaitNewConsumers, dependsOnEarlierChange, type Step, type StreamChange } from './step';
 import { UpdateSteps } from './updateSteps';
 
@@ -38,7 +38,7 @@ function listCreationSteps(change: StreamChange, wanted: StreamConfig, own: read
   if (wanted.mirror) {
     const consumers = change.consumers.map((each) => each.wanted);
     const lifted = listLimitsToLift(wanted, consumers, change.isMaxBytesRequired);
-    const marked = withApplyMark(wanted, ['retention', ...lifted]);
+    const marked = withApplyMark(wanted, ['retention', ...withRoomForSweep(lifted, wanted, change)]);
     return [...prepare(marked), ...listEndingSteps(marked, wanted, change, consumers.some(hasFilter))];
   }
   if (!change.canClose) return [finish, ...own];

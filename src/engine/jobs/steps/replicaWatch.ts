@@ -23,6 +23,8 @@ export interface WaitGoal {
   until?: 'quorum' | 'consumers' | 'replicas';
   /** Whether a group that has a quorum may lack the replicas on offline servers. Default: false. */
   excusesOffline?: boolean;
+  /** Whether the stream has no publishers, so that all its replicas can be current at the same time. Default: false. */
+  isClosed?: boolean;
   /** The number of replicas that the stream must have. Default: the one that it reports. */
   replicas?: number;
 }
@@ -43,7 +45,7 @@ export class ReplicaWatch {
 
   constructor(private readonly goal: WaitGoal = {}) {}
 
-  /** Time since the last progress. It is the only reason for which a wait fails. */
+  /** Time since the last progress, in milliseconds. */
   get stalledMs(): number {
     return performance.now() - this.lastProgressTime;
   }
@@ -91,13 +93,14 @@ export class ReplicaWatch {
   }
 
   /**
-   * Requires two readings in a row for a catch-up, because a new replica counts as current until it requests that. Each replica can
-   * have them at another time, because a busy group rarely has all of them current at once.
+   * Requires two readings in a row for a catch-up, because a new replica counts as current until it requests that. In an open stream,
+   * each replica can have them at another time, because a busy group rarely has all of them current at once.
    */
   private isConfirmed(replica: string, isCurrent: boolean): boolean {
-    const needed = this.goal.until === 'consumers' ? 1 : 2;
+    const { until = 'replicas', isClosed = false } = this.goal;
+    const needed = until === 'consumers' ? 1 : 2;
     const before = this.currentReadings.get(replica) ?? 0;
-    const readings = before >= needed || isCurrent ? before + 1 : 0;
+    const readings = isCurrent || (before >= needed && until === 'replicas' && !isClosed) ? before + 1 : 0;
     this.currentReadings.set(replica, readings);
     if (isCurrent) this.recordState(replica);
     return readings >= needed;

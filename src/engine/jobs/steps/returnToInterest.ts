@@ -9,7 +9,7 @@ import { orDenial } from '../../nats/api/orDenial';
 import { inParallel } from '../../util/async/inParallel';
 import { joinFirstNames } from '../../util/text/format';
 import { retryRequest, retryUntilReply } from '../server/retryRequest';
-import { awaitSettled, lenientWait } from './awaitSettled';
+import { awaitSettled, uploadWait } from './awaitSettled';
 import { deleteHolder, holderName, holdMessages, temporaryConsumerError } from './holdMessages';
 import { hasAllReplicas, type Group } from './replicaWatch';
 import { replicasOf, type StepResult } from './step';
@@ -90,17 +90,22 @@ class EphemeralConsumers {
   async updateRetention(send: InterestTarget['send'], known: readonly string[], isHeld: boolean): Promise<string[]> {
     const { stream, config } = this;
     // An application that keeps declaring its consumers allows no progress.
-    const deadline = performance.now() + lenientWait.stallTimeoutMs;
+    const deadline = performance.now() + uploadWait.stallTimeoutMs;
     const isKnown = ({ name }: ConsumerInfo) => known.includes(name);
     const disturbed = new Set<string>();
     // Only under limits retention does an update of a consumer add its replicas.
     const relax = () => send({ ...config, retention: 'limits' });
-    if (known.length > 0) await this.replicate(relax);
+    // Without the hold, nothing has shown that these consumers may be updated. The stream must get its retention regardless.
+    const replicate = (prepare?: typeof relax) =>
+      this.replicate(prepare).catch((error: unknown) => {
+        if (isHeld) throw error;
+      });
+    if (known.length > 0) await replicate(relax);
     for (let round = 1; ; round += 1) {
       await send(config);
       // The stream already has its retention, so a failed reading must not report the opposite.
       const short = await this.listShort(isKnown).catch(() => []);
-      const isLast = round >= maxRoundsForNewConsumers && !short.some(isKnown);
+      const isLast = round >= maxRoundsForNewConsumers && !(isHeld && short.some(isKnown));
       for (const { name } of isLast || !isHeld ? short : []) disturbed.add(name);
       if (isLast || short.length === 0) return describeDisturbed(stream, [...disturbed]);
       await relax();
@@ -109,7 +114,7 @@ class EphemeralConsumers {
         const text = `These consumers of ${stream} do not have all their replicas yet: ${joinFirstNames(names, 10)}. Check their servers, and stop the applications that declare them.`;
         throw new BackupError('timeout', text);
       }
-      await this.replicate();
+      await replicate();
     }
   }
 
@@ -155,8 +160,8 @@ class EphemeralConsumers {
         : [],
     );
     if (listed.some(isShort) || consumers.length === 0) return listed.filter(isShort);
-    const stallTimeoutMs = ([, ...groups]: readonly Group[]) => (groups.some(isShort) ? 0 : lenientWait.stallTimeoutMs);
-    await awaitSettled(api, stream, { ...lenientWait, until: 'consumers', consumers, signal, stallTimeoutMs });
+    const stallTimeoutMs = ([, ...groups]: readonly Group[]) => (groups.some(isShort) ? 0 : uploadWait.stallTimeoutMs);
+    await awaitSettled(api, stream, { ...uploadWait, until: 'consumers', consumers, signal, stallTimeoutMs });
     return (await this.list()).filter(isShort);
   }
 

@@ -1,4 +1,4 @@
-import { assertSettles, lenientWait, type WaitOptions } from './awaitSettled';
+import { assertSettles, uploadWait, type WaitOptions } from './awaitSettled';
 import { returnToInterest, type InterestTarget } from './returnToInterest';
 import type { StepResult, StreamStep, SweepStep, WaitStep } from './step';
 import { sweep } from './sweep';
@@ -21,7 +21,7 @@ export async function runStep(step: StreamStep | WaitStep | SweepStep, target: S
   if (step.kind === 'stream') await send(step.config);
   else {
     const { until, isOptional } = step;
-    const goal = until && { ...lenientWait, until, consumers: durable };
+    const goal = until && { ...uploadWait, until, consumers: durable };
     const stallTimeoutMs = isOptional && optionalWaitTimeoutMs;
     await assertSettles(api, stream, { signal, ...(read && { read }), stallTimeoutMs, ...goal });
   }

@@ -1,14 +1,15 @@
 /** The effects of a stream's size limits while it has limits retention, or while new replicas replay its log. */
 import { filterSubjectsOf } from '../../config/fields/consumerSettings';
 import { isSameValue } from '../../config/fields/differences';
-import { isMarkedField, listTemporaryValues, withoutMark } from '../../config/fields/marks';
+import { isMarkedField, listTemporaryValues, withoutMark, type TemporaryField } from '../../config/fields/marks';
 import { limitFields, limitOf } from '../../config/fields/streamLimits';
 import type { TemporaryValue } from '../../config/fields/temporaryValue';
 import { mirrorAndSourcesOf } from '../../config/names/origins';
+import { defaultMaxConsumers } from '../../config/verdict/consumers/consumerLimitRules';
 import { toNormalForm } from '../../config/verdict/server/normalForm';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
 import { serverRules } from '../../nats/api/serverRules';
-import { replicasOf, type StreamFacts } from './step';
+import { replicasOf, type StreamChange, type StreamFacts } from './step';
 
 const sizeLimits = ['max_msgs', 'max_bytes'] as const;
 
@@ -28,7 +29,7 @@ export function mayEvict(config: StreamConfig): boolean {
   return hasSubjectLimit && config['discard_new_per_subject'] !== true;
 }
 
-/** Returns the size limits that a stream can do without for a time. */
+/** Returns the size limits that the account allows to be removed. */
 export function listLiftableLimits(config: StreamConfig, isMaxBytesRequired = false): SizeLimit[] {
   return listSizeLimits(config).filter((field) => field !== 'max_bytes' || !isMaxBytesRequired);
 }
@@ -43,6 +44,20 @@ export function listLimitsToLift(
   isMaxBytesRequired?: boolean,
 ): SizeLimit[] {
   return consumers.some(hasFilter) ? listLiftableLimits(config, isMaxBytesRequired) : [];
+}
+
+/** Adds `max_consumers` to the lifted limits if it leaves no room for the consumer of their sweep. */
+export function withRoomForSweep(
+  lifted: readonly SizeLimit[],
+  config: StreamConfig,
+  change: StreamChange,
+): TemporaryField[] {
+  const count = change.liveConsumers.length + change.consumers.filter(({ live }) => live === undefined).length;
+  const limit = Number(config.max_consumers);
+  // A server applies its own default to a stream without that limit.
+  const isFull = limit > 0 && limit < defaultMaxConsumers && (count >= limit || change.hasEphemeralConsumers);
+  const isNeeded = lifted.length > 0 && isFull && serverRules(change.version).canUpdateMaxConsumers;
+  return isNeeded ? [...lifted, 'max_consumers'] : [...lifted];
 }
 
 export function hasFilter(consumer: ConsumerConfig): boolean {

@@ -36,13 +36,13 @@ export async function sweep(
   const send = async () => void (unswept = await removeUnneeded(api, stream, signal));
   const sent = lifted.length === 0 ? send() : retryUntilReply(api.connection, description, signal, send);
   const failure = await sent.catch(toBackupError);
-  if (failure && lifted.length === 0)
-    return {
-      warnings: [`Stream ${stream} may keep some finished messages until its next restart. ${failure.message}`],
-    };
-  if (failure) throw temporaryConsumerError(stream, `removes the unneeded copies of ${stream}`, failure);
-  const left = `Stream ${stream} keeps up to ${countOf(unswept, 'message')} that no consumer needs, because the server checks only the last 100,000 sequences. They go once its consumers have passed them.`;
-  const result = { warnings: unswept > 0 ? [left] : [] };
+  const error = failure && temporaryConsumerError(stream, `removes the unneeded copies of ${stream}`, failure);
+  if (error && lifted.length > 0 && mustFit) throw error;
+  const left = failure
+    ? `Stream ${stream} may keep some finished messages until its next restart. ${failure.message}`
+    : `Stream ${stream} keeps up to ${countOf(unswept, 'message')} that no consumer needs, because the server checks only the last 100,000 sequences. It removes them once the consumers have passed them.`;
+  const isComplete = failure === undefined && unswept === 0;
+  const result = { warnings: isComplete ? [] : [left] };
   if (lifted.length === 0) return result;
   const read = <T>(request: () => Promise<T>) => retryRequest(api.connection, description, signal, request);
   if ((await read(() => api.listConsumerNames(stream))).includes(holderName))
@@ -56,7 +56,8 @@ export async function sweep(
     delayMs: pollIntervalMs,
     isDone: ({ length }) => length === 0 || performance.now() > deadline,
   });
-  if (exceeded.length === 0 || !(mustFit || unswept > 0)) return result;
+  if (exceeded.length === 0 || (isComplete && !mustFit)) return result;
+  if (error) throw error;
   const text = `Setting ${describePlannedValues(exceeded)} would delete messages that the consumers of ${stream} still need. Let them finish their backlog first, or set a higher limit.`;
   throw new BackupError('limitExceeded', text);
 }
@@ -66,8 +67,8 @@ export function exceedsSizeLimit({ messages, bytes }: StreamState, { field, plan
 }
 
 /**
- * A change of retention removes only the messages at the start, whereas the deletion of a consumer removes all from its own start on
- * (`cleanupNoInterestMessages`). Returns an upper bound for the unneeded messages before that start.
+ * Lets a consumer expire, and returns an upper bound for the unneeded messages before its start. A change of retention removes only the
+ * first messages, whereas the deletion of a consumer removes all from its start on (`cleanupNoInterestMessages`).
  *
  * @throws BackupError if the consumer cannot be created, for example at `max_consumers`, or if it does not expire.
  */
@@ -96,7 +97,7 @@ async function removeUnneeded(api: JetStreamApi, stream: string, signal: AbortSi
   return Math.max(0, isSkipped ? unneeded : Math.min(unneeded, Number(start - after.firstSeq)));
 }
 
-/** A request for the info of the sweep's consumer could get no reply while that is being deleted. */
+/** Polls the names of the consumers, because a request for the info of one that is being deleted can get no reply. */
 async function awaitExpiry(api: JetStreamApi, stream: string, signal: AbortSignal): Promise<void> {
   const deadline = performance.now() + sweepTimeoutMs;
   const remaining = await poll(() => api.listConsumerNames(stream), {

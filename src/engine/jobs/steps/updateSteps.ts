@@ -21,7 +21,14 @@ import { serverRules } from '../../nats/api/serverRules';
 import { joinNames } from '../../util/text/format';
 import { findLimitedValues } from './findLimitedValues';
 import { createInterestStep, createSweepStep, needsInterestStep } from './interestSteps';
-import { changesReplay, hasNewPlacement, listLiftableLimits, listSizeLimits, mayEvict } from './sizeLimits';
+import {
+  changesReplay,
+  hasNewPlacement,
+  listLiftableLimits,
+  listSizeLimits,
+  mayEvict,
+  withRoomForSweep,
+} from './sizeLimits';
 import {
   awaitNewConsumers,
   dependsOnEarlierChange,
@@ -146,7 +153,7 @@ export class UpdateSteps {
     // After a kill, an application that declares its stream would set lifted limits back too early. A pause has no such risk.
     if (mirrorAndSourcesOf(config).length === 0) return ['subjects'];
     const lifted = mayEvict(config) ? listLiftableLimits(config, change.isMaxBytesRequired) : [];
-    return mayEvict(withApplyMark(config, lifted)) ? ['subjects'] : lifted;
+    return mayEvict(withApplyMark(config, lifted)) ? ['subjects'] : withRoomForSweep(lifted, config, change);
   }
 
   private returnToInterest(): void {

@@ -21,8 +21,8 @@ export async function receiveSnapshot(
 
 /** Returns a sink that receives the user's configuration instead of a temporary one. That of a paused stream replaces the one in the archive too. */
 function withOwnConfig(sink: SnapshotSink, task: BackupTask | UnverifiedSnapshotTask): SnapshotSink {
-  const { configBeforePause, isPutBack } = task;
-  const config = configBeforePause && toSavedConfig(configBeforePause, isPutBack);
+  const { configBeforePause, keepsRestoreMark } = task;
+  const config = configBeforePause && toSavedConfig(configBeforePause, keepsRestoreMark);
   let head: Buffer | undefined = Buffer.alloc(0);
   return {
     failed: sink.failed,
@@ -32,7 +32,8 @@ function withOwnConfig(sink: SnapshotSink, task: BackupTask | UnverifiedSnapshot
     get room() {
       return sink.room;
     },
-    announce: ({ config: live, state }) => sink.announce({ config: config ?? toSavedConfig(live, isPutBack), state }),
+    announce: ({ config: live, state }) =>
+      sink.announce({ config: config ?? toSavedConfig(live, keepsRestoreMark), state }),
     chunk(bytes) {
       if (head === undefined || config === undefined) return sink.chunk(bytes);
       head = Buffer.concat([head, bytes]);

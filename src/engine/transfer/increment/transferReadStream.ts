@@ -129,7 +129,7 @@ export async function writeStreamArchive(
   // An increment has no other source for the byte count. Server 2.9.10 seems to let it wrap below zero after purges.
   if (parent !== undefined && !Number.isSafeInteger(moment.state.bytes))
     throw new Declined('The server reports an invalid size for the stream.');
-  const config = toSavedConfig(moment.config, task.isPutBack);
+  const config = toSavedConfig(moment.config, task.keepsRestoreMark);
   const earlierEntries = parent?.entries && {
     entries: parent.entries,
     ranges: clipRanges(moment.ranges, 0, after),

@@ -31,7 +31,7 @@ export interface ReadStreamTask {
   /** The stream's own data folder, which exists and is empty. The files that the task writes are not flushed. */
   folder: string;
   /** See `toSavedConfig`. Default: false. */
-  isPutBack?: boolean;
+  keepsRestoreMark?: boolean;
   /** Undefined for a full backup. */
   parent: IncrementParent | undefined;
   /** The consumers to save. They must have been listed before the task, so that none is ahead of the messages. */

@@ -42,7 +42,7 @@ export interface BackupTask extends SnapshotRequest {
   /** The configuration to save instead of the server's, if the caller has paused the stream's intake. */
   configBeforePause?: StreamConfig | undefined;
   /** See `toSavedConfig`. Default: false. */
-  isPutBack?: boolean;
+  keepsRestoreMark?: boolean;
   /** Size of the stream in bytes, for progress reporting. */
   expectedBytes: number;
   /**
@@ -78,7 +78,10 @@ export interface BackupTaskResult {
 export interface UnverifiedSnapshotTask
   extends
     SnapshotRequest,
-    Pick<BackupTask, 'settings' | 'serverVersion' | 'folder' | 'encryption' | 'configBeforePause' | 'isPutBack'> {
+    Pick<
+      BackupTask,
+      'settings' | 'serverVersion' | 'folder' | 'encryption' | 'configBeforePause' | 'keepsRestoreMark'
+    > {
   kind: 'unverifiedSnapshot';
 }
 

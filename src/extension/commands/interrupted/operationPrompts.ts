@@ -297,11 +297,13 @@ function describeDeletions({ plans }: ResolutionPlans) {
   const select = (test: (plan: ResolutionPlan) => boolean | undefined) =>
     streams.filter((stream) => plans.some((plan) => plan.operation.stream === stream && test(plan)));
   const trimmed = select(({ limitReset }) => limitReset?.removesMessages);
-  const unproven = select(({ mayBeRunning }) => mayBeRunning);
+  const running = select(({ mayBeRunning }) => mayBeRunning);
   const effects = [
     ...(deleted.length > 0 ? [t('{0} will be deleted.', joinFirstStreams(deleted, maxNames))] : []),
     ...(trimmed.length > 0 ? [t('{0} may lose the oldest messages.', joinFirstStreams(trimmed, maxNames))] : []),
-    ...(unproven.length > 0 ? [t('The restore of {0} must have ended.', joinFirstStreams(unproven, maxNames))] : []),
+    ...(running.length > 0
+      ? [t('Make sure that the restore of {0} has ended.', joinFirstStreams(running, maxNames))]
+      : []),
   ];
   return { effects, stream: streams.length === 1 ? streams[0] : undefined };
 }

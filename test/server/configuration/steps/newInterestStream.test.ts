@@ -76,7 +76,7 @@ for (const { version, replicas } of targets) {
     });
 
     it('keeps the backlog of a filtered consumer although the other copies exceed its limit', async () => {
-      write({ ...mirror, max_msgs: 100 }, filtered);
+      write({ ...mirror, max_msgs: 100, max_consumers: 1 }, filtered);
       await applyWithHold(0, awaitCopies);
       await assertBacklog(50);
     });

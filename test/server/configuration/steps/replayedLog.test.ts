@@ -77,7 +77,7 @@ for (const version of natsServerVersions.slice(-2)) {
     it('does not move with a size limit, but by the printed way, which can be undone', async () => {
       await create({ max_msgs: 100 });
       write({ max_msgs: 100, placement: right });
-      assert.match(await tool.apply(3), /Move it without max_msgs, and set that again in the next apply/);
+      assert.match(await tool.apply(3), /Move it without max_msgs, and set the limit again in the next apply/);
       write({ placement: right });
       const undo = findPrintedCommand(await tool.apply(0));
       write({ max_msgs: 100, placement: right });

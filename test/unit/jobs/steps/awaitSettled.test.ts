@@ -4,7 +4,7 @@ import timers, { setImmediate } from 'node:timers/promises';
 import { BackupError } from '../../../../src/engine/errors';
 import type { PlannedUpload } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import { awaitUploadedReplicas } from '../../../../src/engine/jobs/restore/upload/awaitUploadedReplicas';
-import { awaitSettled, lenientWait, type WaitOptions } from '../../../../src/engine/jobs/steps/awaitSettled';
+import { awaitSettled, uploadWait, type WaitOptions } from '../../../../src/engine/jobs/steps/awaitSettled';
 import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import { neverAborted } from '../../../../src/engine/util/async/abort';
 
@@ -40,7 +40,7 @@ describe('the wait for replicas', () => {
       findConsumer: async (_: string, name: string) => await findConsumer?.(readings, name),
     };
     const obstacle = await awaitSettled(api as unknown as JetStreamApi, 'S', {
-      ...lenientWait,
+      ...uploadWait,
       consumers: [],
       signal: neverAborted,
       ...options,
@@ -74,6 +74,18 @@ describe('the wait for replicas', () => {
       readings: 5,
       obstacle: undefined,
     });
+  });
+
+  it('does not forget that a replica of a closed stream has fallen behind while a consumer was awaited', async () => {
+    const findConsumer = (reading: number) => ({
+      config: {},
+      cluster: toGroup([current, reading > 1 ? current : behind(0)]),
+    });
+    const readReplicas = (reading: number) => [current, reading < 2 ? current : behind(9)];
+    assert.match(
+      (await follow(readReplicas, { consumers: ['C'], isClosed: true }, findConsumer)).obstacle ?? '',
+      /stream.*on n3/,
+    );
   });
 
   it('excuses an offline server only on request, and only with a quorum', async () => {

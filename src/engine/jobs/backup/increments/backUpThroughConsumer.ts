@@ -15,7 +15,7 @@ import { countOf, formatBytes } from '../../../util/text/format';
 import { hasNoConsumers } from '../../server/hasNoConsumers';
 import { isFailedDial, isOutage } from '../../server/outages';
 import { buildNotRestorableField } from '../../source/notRestorable';
-import { isPutBack, type DataBackupRun } from '../backupRequest';
+import { keepsRestoreMark, type DataBackupRun } from '../backupRequest';
 import { createArchiveResult, getDurableConsumerConfigs } from '../backupStreams';
 import type { ListedStream, StreamBackup } from '../buildBackupManifest';
 import { findConsumersPastPending, invalidAckFloorError, mergeIntoErrorField } from '../incompleteBackup';
@@ -97,7 +97,7 @@ async function readAndAccept(
   const isOmitted = ({ config }: ConsumerInfo) => format === 'v1' && config['mem_storage'] === true;
   const task: ReadStreamTask = {
     kind: 'readStream',
-    isPutBack: isPutBack(request),
+    keepsRestoreMark: keepsRestoreMark(request),
     settings: request.settings,
     stream,
     parent,

@@ -10,7 +10,7 @@ import { InFlightLimiter } from '../../run/inFlightLimiter';
 import type { TransferSlot } from '../../run/transferSlot';
 import { unavailableStreamError } from '../../server/findAssignedStream';
 import { isUnreachable, readAvailability } from '../../server/streamAvailability';
-import { isPutBack, type DataBackupRun } from '../backupRequest';
+import { keepsRestoreMark, type DataBackupRun } from '../backupRequest';
 import type { ListedStream, StreamBackup } from '../buildBackupManifest';
 import { mayRejectSnapshot } from '../mayRejectSnapshot';
 import type { OutageRetries } from '../outageRetries';
@@ -207,7 +207,7 @@ export class SnapshotTaker {
       isSmall: sizeClass !== 'large' && configBeforePause === undefined,
       mediumBytes: sizeClass === 'medium' ? size : undefined,
       configBeforePause,
-      isPutBack: isPutBack(this.run.request),
+      keepsRestoreMark: keepsRestoreMark(this.run.request),
       shouldFlush: this.run.set.uploadStream === undefined,
       encryption,
       recordsSequences: this.context.recordsSequences,

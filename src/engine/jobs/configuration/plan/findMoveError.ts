@@ -16,7 +16,7 @@ export function findMoveError(
   if (limits === '') return undefined;
   const text =
     `Stream ${from.name} could lose its backlog if it moved with ${limits}, because its new replicas store recently discarded messages again. ` +
-    `Move it without ${limits}, and set that again in the next apply.`;
+    `Move it without ${limits}, and set the limit again in the next apply.`;
   const canRecreate = findRecreationObstacle([live, wanted], server.version) === undefined;
   return { error: new BackupError('notSupported', text), canRecreate };
 }

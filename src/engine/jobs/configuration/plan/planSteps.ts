@@ -71,7 +71,7 @@ export async function planSteps(
 
 function describeRefusal(stream: string, live: StreamConfig | undefined): string {
   return live && isUndoable(live) && listTemporaryFields(live).includes('subjects')
-    ? `Stream ${stream} rejects its publishers until you undo its unfinished update, which cannot be finished now.`
+    ? `Stream ${stream} rejects its publishers until you undo its unfinished update. That update cannot be finished now.`
     : `Stream ${stream} cannot be changed safely.`;
 }
 

@@ -15,7 +15,7 @@ import { assertStillAsPlanned, type Consent } from '../plan/assertStillAsPlanned
 import { withNeededStarts } from '../plan/obsoleteStarts';
 import type { PlannedConfiguration } from '../plan/plan';
 import { toStreamChange } from '../plan/planSteps';
-import { readPatiently } from '../../steps/awaitSettled';
+import { readOrDescribeError } from '../../steps/awaitSettled';
 import { listSteps } from '../../steps/listSteps';
 import { runStep } from '../../steps/runStep';
 import { isRequiredWait, replicasOf, type Step, type WaitStep } from '../../steps/step';
@@ -205,7 +205,7 @@ export class StreamRun {
       signal: ctx.signal,
       canHold: this.items[0]?.facts?.canHold === true,
       durable: this.items.flatMap(({ change, wanted }) => (wanted['durable_name'] && change.consumer) || []),
-      read: (send) => slots.run(() => readPatiently(send)),
+      read: (send) => slots.run(() => readOrDescribeError(send)),
       send: (config) => slots.run(() => this.sendStream(config)),
     });
     if (keepsHolder) throw new BackupError('timeout', warnings.join(' '));

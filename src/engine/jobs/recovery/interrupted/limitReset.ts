@@ -20,8 +20,9 @@ import type { OperationRecord } from '../../journal/operationRecord';
 import { isUnfinishedRestore } from '../../journal/unfinishedRestores';
 import type { OperationContext } from '../../run/operationContext';
 import { findAssignedStream } from '../../server/findAssignedStream';
-import { assertSameServer, omitStreamFromIdentity } from '../../server/knownServer';
+import { assertSameServer, identifyServer, omitStreamFromIdentity } from '../../server/knownServer';
 import { endUpload } from '../../steps/endUpload';
+import { holderName } from '../../steps/holdMessages';
 import { holdError } from '../../steps/returnToInterest';
 import { listLiftedLimits } from '../../steps/sizeLimits';
 import { endangersEphemeralConsumers } from '../../steps/step';
@@ -66,6 +67,8 @@ export async function applyLimitReset(
   const consumers = isMarkedField(marked, 'retention') && api.clustered ? await listConsumers(api, marked) : [];
   const namesOf = (isDurable: boolean) =>
     consumers.flatMap(({ name, config }) => (Boolean(config.durable_name) === isDurable ? name : []));
+  const isHeld = namesOf(false).includes(holderName);
+  if (!hasRestoreMark(live.config) && listTemporaryValues(marked).length === 0 && !isHeld) return;
   const send = async (config: StreamConfig) => void (await api.updateStream(config));
   const target = { api, stream, signal: ctx.signal, send, durable: namesOf(true), ephemeral: namesOf(false) };
   const { warnings } = await endUpload(marked, withoutMark(marked), target);
@@ -86,21 +89,24 @@ function toMarkedConfig({ limits = [] }: OperationRecord, info: StreamInfo): Str
   const live = withoutServerMetadata(info.config);
   if (hasRestoreMark(live)) return live;
   const remaining = limits.filter(({ field, relaxed }) => live[field] === relaxed);
-  if (remaining.length === 0 || hasApplyMark(live)) return undefined;
   const own = { ...live, ...Object.fromEntries(remaining.map(({ field, planned }) => [field, planned])) };
-  // Lifted limits still need their sweep after the retention has returned.
+  // The steps after the return of the retention may remain.
   const returned = limits.filter(({ field, planned }) => field === 'retention' && live[field] === planned);
+  if (remaining.length + returned.length === 0 || hasApplyMark(live)) return undefined;
   return {
     ...withRestoreMark(own, [...remaining, ...returned]),
     ...(returned.length > 0 && { retention: 'interest' }),
   };
 }
 
-/** A mark shows that its stream needs this update, so any server that has it is the right one. */
+/** A cluster that has the marked stream may be reached at any address. */
 async function readStream(api: JetStreamApi, { server, stream }: OperationRecord): Promise<StreamInfo | undefined> {
+  const known = omitStreamFromIdentity(server, stream);
+  const isInCluster = server.clusterName !== undefined;
+  const { addresses } = isInCluster ? identifyServer(api, []) : known;
+  await assertSameServer({ server: { ...known, addresses } }, api);
   const found = await findAssignedStream(api, stream);
-  if (found === undefined || !isUnfinishedRestore(found.config))
-    await assertSameServer({ server: omitStreamFromIdentity(server, stream) }, api);
+  if (isInCluster && !(found && isUnfinishedRestore(found.config))) await assertSameServer({ server: known }, api);
   return found;
 }
 

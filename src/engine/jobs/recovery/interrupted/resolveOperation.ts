@@ -118,7 +118,7 @@ export async function resolveOperation(
 
 async function finishUnrecordedRestore(
   request: ServerTarget & { confirmed: readonly string[] },
-  { operation, mayBeRunning }: ResolutionPlan,
+  { operation, mayBeRunning, limitReset }: ResolutionPlan,
   ctx: OperationContext,
 ): Promise<ResolutionResult> {
   const isConfirmed = request.confirmed.includes(operation.stream);
@@ -126,8 +126,9 @@ async function finishUnrecordedRestore(
     const text = `The restore of stream ${operation.stream} may still be running. Confirm that it has ended by specifying the stream's name.`;
     throw new BackupError('confirmationRequired', text, { option: 'confirm' });
   }
+  const acceptsRemoval = isConfirmed && (!mayBeRunning || limitReset?.removesMessages === true);
   // The planned values must not be set back in a stream that has lost its mark since.
-  await withApi(request, ctx.signal, (api) => applyLimitReset(api, { ...operation, limits: [] }, isConfirmed, ctx));
+  await withApi(request, ctx.signal, (api) => applyLimitReset(api, { ...operation, limits: [] }, acceptsRemoval, ctx));
   return { isResolved: true };
 }
 

@@ -56,10 +56,11 @@ export function withRelaxedLimits(
   rules: ServerRules,
 ): StreamConfig {
   if (limits.length === 0) return config;
-  if (rules.supportsClosedUpload) return withRestoreMark(config, limits);
-  // A cluster of 2.9.10 stores a restored configuration without defaults, and would then reject the update that sets
-  // the limits back as a change of `max_consumers`. It stores no mark either.
-  return { max_consumers: -1, ...config, ...Object.fromEntries(limits.map(({ field, relaxed }) => [field, relaxed])) };
+  // A cluster up to 2.12.3 stores a restored configuration without defaults, and would then reject the update that sets
+  // the limits back as a change of `max_consumers`.
+  const complete = { max_consumers: -1, ...config };
+  if (rules.supportsClosedUpload) return withRestoreMark(complete, limits);
+  return { ...complete, ...Object.fromEntries(limits.map(({ field, relaxed }) => [field, relaxed])) };
 }
 
 export function describeRelaxedLimit({ field, relaxed, planned, reason }: RelaxedLimit): string {

@@ -104,6 +104,8 @@ function findRetentionReason(
     return clustered
       ? 'its replicas would otherwise discard the messages that it copies before they have its consumers'
       : 'the server would otherwise discard the messages that it copies before it has loaded all consumers';
+  if (copiesMessages(config) && wasSavedUnswept(upload))
+    return 'its size limit would otherwise evict its backlog before the copies that no consumer needs';
   // A new leader removes the messages that no existing consumer needs (`checkInterestState`).
   const hasLateBacklog = summary.messages > 0 && summary.consumers.length > 0 && source.missingConsumers.length > 0;
   // An ephemeral consumer would get too few replicas. A closed upload starts with one anyway.
@@ -114,6 +116,16 @@ function findRetentionReason(
 /** Returns whether a follower can start to copy before a standalone server has the consumers of its V1 archive, and those that it omits. */
 function copiesWhileLoading({ summary, source }: PlannedUpload): boolean {
   return summary.consumers.length > maxQuicklyLoadedConsumers || source.missingConsumers.some(isDurable);
+}
+
+/** Returns whether a backup was taken while the size limit of a follower was lifted, and exceeds that limit. */
+function wasSavedUnswept(upload: PlannedUpload): boolean {
+  const { config, state } = upload.source;
+  if (config?.['discard'] === 'new' || state === undefined) return false;
+  const consumers = listConsumers(upload).map((each) => each.config);
+  return listLimitsToLift(config, consumers).some(
+    (field) => Number(state[field === 'max_msgs' ? 'messages' : 'bytes']) > Number(config[field]),
+  );
 }
 
 function isDurable({ config }: ConsumerSnapshot): boolean {

@@ -5,7 +5,7 @@ import { neverAborted } from '../../../util/async/abort';
 import { withFinalPeriod } from '../../../util/text/format';
 import { retryRequest } from '../../server/retryRequest';
 import { withApi, type ServerTarget } from '../../server/withApi';
-import { awaitSettled, lenientWait, type WaitOptions } from '../../steps/awaitSettled';
+import { awaitSettled, uploadWait, type WaitOptions } from '../../steps/awaitSettled';
 import { awaitConsumers, holderName } from '../../steps/holdMessages';
 import { listNeededConsumers, type PlannedUpload } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
@@ -23,7 +23,7 @@ export async function awaitUploadedReplicas(
   options: Pick<WaitOptions, 'signal' | 'read'>,
 ): Promise<Shortfall> {
   const { name, num_replicas: replicas = 1 } = upload.config;
-  const problem = await awaitSettled(api, name, { ...lenientWait, ...options, until: 'quorum', replicas }).then(
+  const problem = await awaitSettled(api, name, { ...uploadWait, ...options, until: 'quorum', replicas }).then(
     (obstacle) => obstacle && 'have not caught up.',
     (error: unknown) => `could not be checked. ${withFinalPeriod(messageOf(error))}`,
   );

@@ -61,7 +61,12 @@ export async function declareUnassignedConsumers(
     {
       text,
       steps: [
-        { kind: 'restore', streams: [stream], existing: 'update', goal: `declare the consumers of ${stream}` },
+        {
+          kind: 'restore',
+          streams: [stream],
+          existing: 'update',
+          goal: `declare the consumers of ${stream}${isRelaxed ? ', which leaves the restore unfinished' : ''}`,
+        },
         ...(isRelaxed
           ? [{ kind: 'resolve' as const, stream, resolution: 'finish' as const, goal: 'then set its retention back' }]
           : []),

@@ -10,7 +10,7 @@ import { withFinalPeriod } from '../../../util/text/format';
 import { isMetaLeaderMissing } from '../../server/findAssignedStream';
 import { describeScaleUpRisk, isRiskyScaleUp } from '../../server/interestAdvice';
 import { retryRequest } from '../../server/retryRequest';
-import { awaitSettled, lenientWait } from '../../steps/awaitSettled';
+import { awaitSettled, uploadWait } from '../../steps/awaitSettled';
 import { holdMessages } from '../../steps/holdMessages';
 import { countCurrentReplicas, hasAllReplicas, type Group } from '../../steps/replicaWatch';
 import { createPlacementRetry } from '../plan/probePlacement';
@@ -138,14 +138,15 @@ async function awaitReplicas(api: JetStreamApi, upload: PlannedUpload, replicas:
   const isDisturbed = (groups: readonly Group[]) =>
     upload.canRepeat === true && !api.rules.scalesDeclaredConsumers && isLeftUnreplicated(groups);
   const obstacle = await awaitSettled(api, stream, {
-    ...lenientWait,
+    ...uploadWait,
+    isClosed: true,
     replicas,
     consumers: listNeededConsumers(upload).map(({ name }) => name),
     signal: neverAborted,
     read: (send) => retryRequest(api.connection, `Reading stream ${stream}`, neverAborted, send),
     stallTimeoutMs: (groups) => {
       if (isDisturbed(groups)) return consumerMigrationTimeoutMs;
-      return isMigratingConsumers(groups) ? migrationTimeoutMs : lenientWait.stallTimeoutMs;
+      return isMigratingConsumers(groups) ? migrationTimeoutMs : uploadWait.stallTimeoutMs;
     },
   });
   if (obstacle === undefined) return [];

@@ -94,7 +94,6 @@ export class TemporaryLimits {
         stream,
         signal,
         send,
-        read: (request) => retry(api.connection, `Reading stream ${stream}`, signal, request),
         durable: listDurableConsumers(upload).map(({ name }) => name),
         ephemeral: restored.flatMap((each) => (each.config.durable_name === undefined ? each.name : [])),
       });
