@@ -76,9 +76,15 @@ async function resolveWithoutRecord(
   const reopening = await reopenWithoutRecord(invocation, target, problems, ctx);
   const earlier = reopening?.result.operations ?? [];
   const abandoned = earlier.flatMap(({ stream, isResolved }) => (isResolved ? stream : []));
-  const isFinish = readResolution(invocation) === 'finish';
-  const plans = isFinish ? await planUnrecordedRestores({ ...target, streams, exclude, abandoned }, ctx) : [];
-  if (plans.length === 0) return reopening ?? reportNoOperation(target, problems);
+  const plans = await planUnrecordedRestores({ ...target, streams, exclude, abandoned }, ctx);
+  if (plans.length === 0 || readResolution(invocation) !== 'finish') {
+    const steps = plans.map(({ operation: { stream } }): NextStep => ({
+      kind: 'resolve',
+      stream,
+      resolution: 'finish',
+    }));
+    return reopening ?? { ...reportNoOperation(target, problems), steps };
+  }
   const outcome = await runPlans(
     invocation,
     target,

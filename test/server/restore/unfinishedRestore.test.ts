@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { AckPolicy, connect, type NatsConnection, type StreamInfo } from 'nats';
-import { withMark } from '../../../src/engine/config/fields/marks';
-import { runWithHold } from '../../support/cli/runWithHold';
+import { withMark, withRestoreMark } from '../../../src/engine/config/fields/marks';
+import { createsConsumer, runWithHold } from '../../support/cli/runWithHold';
 import { findPrintedCommand, useConfigurationTool, useToolWithServer } from '../../support/cli/useConfigurationTool';
 import { eventually } from '../../support/eventually';
 import { startCluster, type Cluster } from '../../support/servers/cluster';
-import { natsServerVersions } from '../../support/servers/tools';
+import { natsServerVersions, newestV1Version } from '../../support/servers/tools';
 import { requestApi } from '../../support/streams/consumerClients';
 import { withClient } from '../../support/streams/sampleStreams';
 
@@ -74,6 +74,17 @@ describe('an interest stream whose restore has not created its consumer', () => 
       /still has retention limits[^]*--resolve finish/,
     );
     assert.deepEqual(await readState(), ['limits', 3]);
+  });
+
+  it('keeps limits retention through a backup while a consumer of its upload is missing @quick', async () => {
+    const marked = withRestoreMark(config, [{ field: 'retention', relaxed: 'limits', planned: 'interest' }], ['C']);
+    await withClient(tool.url(), (client) => requestApi(client, 'STREAM.CREATE.JOBS', marked));
+    await withClient(tool.url(), (client) => client.jetstream().publish('jobs'));
+    await tool.run(0, 'backup', '--directory', 'backups');
+    await withClient(tool.url(), (_, jsm) => jsm.streams.delete('JOBS'));
+    assert.match((await tool.run(0, 'restore', '--yes', '--directory', 'backups')).out, /still has retention limits/);
+    assert.deepEqual(await readState(), ['limits', 1]);
+    assert.match((await tool.run(2, ...finish)).out, /has not created these consumers of JOBS: C\./);
   });
 
   it('keeps the backlog of a mirror in the restore of a backup that exceeds its lifted limit @quick', async () => {
@@ -192,3 +203,29 @@ for (const version of natsServerVersions.slice(-2)) {
     });
   });
 }
+
+describe(`an interest mirror whose restore is killed before its memory consumer on nats-server ${newestV1Version}`, () => {
+  const tool = useToolWithServer(newestV1Version);
+
+  it('loses no copy in the restore of a later backup', () =>
+    withClient(tool.url(), async (client, jsm) => {
+      tool.write({
+        'stream_ORIGIN.json': { name: 'ORIGIN' },
+        'stream_JOBS.json': { name: 'JOBS', mirror: { name: 'ORIGIN' }, retention: 'interest' },
+        'stream_JOBS_consumer_C.json': { durable_name: 'C', ack_policy: 'explicit', mem_storage: true },
+      });
+      await tool.apply(0);
+      await tool.run(0, 'backup', '--directory', 'first');
+      await jsm.streams.delete('JOBS');
+      const restore = ['restore', '--stream', 'JOBS', '--yes', '--directory'];
+      await runWithHold(tool, { url: tool.url(), at: createsConsumer, meanwhile: 'kill' }, ...restore, 'first');
+      await tool.run(0, 'backup', '--stream', 'JOBS', '--directory', 'nightly');
+      await jsm.streams.delete('JOBS');
+      await client.jetstream().publish('ORIGIN');
+      await tool.run(0, ...restore, 'nightly');
+      await tool.apply(3);
+      await tool.run(0, ...finish, '--confirm', 'JOBS');
+      await eventually(async () => assert.equal((await jsm.consumers.info('JOBS', 'C')).num_pending, 1));
+      await tool.run(0, 'drift', 'nats');
+    }));
+});

@@ -16,6 +16,9 @@ import { withoutNullFields } from './withoutNullFields';
  */
 const markKeys = { apply: 'jetstream-backup.unfinished-apply', restore: 'jetstream-backup.unfinished-restore' };
 
+/** Maximum number of consumers that a mark names. A server limits the metadata to 128 KiB, and creates the last ones last. */
+const maxMarkedConsumers = 200;
+
 export type MarkKind = keyof typeof markKeys;
 
 const temporaryFields = [...uploadFields, 'subjects', 'sources', 'num_replicas'] as const;
@@ -44,13 +47,13 @@ function usualValuesOf({ name }: JsonObject): JsonObject {
 /**
  * Marks a configuration, and gives it temporary values. It keeps those that it already has.
  *
- * @param previous Values from before an apply, for {@link toConfigurationBeforeApply}.
+ * @param notes `previous` has values from before an apply, and `consumers` the names of those that an upload must get.
  */
 export function withMark<T extends JsonObject>(
   kind: MarkKind,
   config: T,
   values: JsonObject,
-  previous?: JsonObject,
+  notes: { previous?: JsonObject | undefined; consumers?: string[] } = {},
 ): T {
   const own = withoutMark(config);
   const temporary = { ...pick(config, listTemporaryFields(config)), ...values };
@@ -59,7 +62,8 @@ export function withMark<T extends JsonObject>(
   const mark = {
     ...pick(own, Object.keys(temporary)),
     ...(unusual.length > 0 && { temporary: pick(temporary, unusual) }),
-    previous,
+    consumers: readMark(config)['consumers'],
+    ...notes,
   };
   const metadata = { ...metadataOf(own), [markKeys[kind]]: stringifyJson(mark) };
   return withoutNullFields({ ...own, ...temporary, metadata });
@@ -71,12 +75,26 @@ export function withApplyMark<T extends JsonObject>(
   fields: readonly TemporaryField[],
   previous?: JsonObject,
 ): T {
-  return withMark('apply', config, pick(usualValuesOf(config), fields), previous);
+  return withMark('apply', config, pick(usualValuesOf(config), fields), { previous });
 }
 
-/** Marks the configuration of an upload, and gives it temporary values. */
-export function withRestoreMark<T extends JsonObject>(config: T, values: readonly TemporaryValue[]): T {
-  return withMark('restore', config, Object.fromEntries(values.map(({ field, relaxed }) => [field, relaxed])));
+/** Marks the configuration of an upload, and gives it temporary values. @param consumers Names of its durable consumers. */
+export function withRestoreMark<T extends JsonObject>(
+  config: T,
+  values: readonly TemporaryValue[],
+  consumers: readonly string[] = [],
+): T {
+  const temporary = Object.fromEntries(values.map(({ field, relaxed }) => [field, relaxed]));
+  const isAwaited = 'retention' in temporary && consumers.length > 0;
+  return withMark('restore', config, temporary, isAwaited ? { consumers: consumers.slice(-maxMarkedConsumers) } : {});
+}
+
+/** Returns the consumers for which an upload has limits retention, and that do not exist. */
+export function listMissingConsumers(config: JsonObject, existing: readonly { name: string }[]): string[] {
+  const { consumers } = readMark(config);
+  if (!Array.isArray(consumers) || !listTemporaryFields(config).includes('retention')) return [];
+  const names = new Set(existing.map(({ name }) => name));
+  return consumers.filter((name): name is string => typeof name === 'string' && !names.has(name));
 }
 
 export function markKindOf(config: JsonObject): MarkKind | undefined {
@@ -145,7 +163,7 @@ export function withoutApplyMark<T extends JsonObject>(config: T): T {
   return hasApplyMark(config) ? withoutMark(config) : config;
 }
 
-/** Returns the configuration that a backup records. @param keepsRestoreMark Whether the backup serves a swap of its stream. */
+/** Returns the configuration that a backup records. @param keepsRestoreMark See {@link withoutApplyMark}. */
 export function toSavedConfig<T extends JsonObject>(config: T, keepsRestoreMark = false): T {
   return keepsRestoreMark ? withoutApplyMark(config) : withoutMark(config);
 }

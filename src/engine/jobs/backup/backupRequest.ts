@@ -79,11 +79,6 @@ export interface StartedBackupRequest extends BackupRequest {
   catalogReader: CatalogReader;
 }
 
-/** Returns whether a backup may put its stream back, which must then have the temporary values of an unfinished restore again. */
-export function keepsRestoreMark({ safety, isForPlanning }: Pick<BackupRequest, 'safety' | 'isForPlanning'>): boolean {
-  return safety !== undefined || isForPlanning === true;
-}
-
 /** Returns the folder in which a backup creates its set. */
 export function contextFolderOf({ backupFolder, settings }: BackupRequest): string {
   return resolvePath(contextFolderIn(backupFolder, settings.context));

@@ -1,5 +1,5 @@
 import type { BackupSetWriter } from '../../backupSet/write/writeSet';
-import { toSavedConfig, withoutMark } from '../../config/fields/marks';
+import { listMissingConsumers, toSavedConfig, withoutMark } from '../../config/fields/marks';
 import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../config/names/pausedSubject';
 import { isUsersDurableConsumer } from '../../config/names/serverOwned';
 import { isBackupError, skipUnlessCanceled, toBackupError, toPlainError, type BackupError } from '../../errors';
@@ -19,7 +19,7 @@ import { listUnavailableStreams } from '../server/findAssignedStream';
 import { hasNoConsumers } from '../server/hasNoConsumers';
 import { createLoadedStreamError } from '../server/loadedStreams';
 import { findShortLeader, shortLeaderError } from '../server/shortLeader';
-import { keepsRestoreMark, type BackupRequest } from './backupRequest';
+import type { BackupRequest } from './backupRequest';
 import type { StreamBackup } from './buildBackupManifest';
 import { mergeIntoErrorField, offlineConsumersError } from './incompleteBackup';
 
@@ -89,10 +89,9 @@ export async function writeConfigurations(
   signal: AbortSignal,
 ): Promise<StreamBackup[]> {
   return await inParallel(streams, maxConcurrentStreams, async (listed) => {
-    const info = {
-      ...listed,
-      config: toSavedConfig(request.configBeforePause ?? listed.config, keepsRestoreMark(request)),
-    };
+    const live = request.configBeforePause ?? listed.config;
+    // A backup that puts its stream back must keep the temporary values of an unfinished restore.
+    let info = { ...listed, config: toSavedConfig(live, request.safety !== undefined || request.isForPlanning) };
     const name = info.config.name;
     try {
       throwIfAborted(signal, `The backup of stream ${name}`);
@@ -106,6 +105,8 @@ export async function writeConfigurations(
         missing: offlineConsumers,
         unresponsiveReaders = [],
       } = isBackupError(listing) ? noConsumers : listing;
+      // With its own retention, the stream would lose the messages of those consumers as soon as it is restored.
+      if (listMissingConsumers(live, consumers).length > 0) info = { ...listed, config: live };
       const shortLeader =
         request.data && !request.isForPlanning
           ? await findShortLeader(api, info, request.consumers ? consumers : undefined).catch(skipUnlessCanceled)

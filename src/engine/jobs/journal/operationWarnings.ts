@@ -62,7 +62,7 @@ export async function findTemporaryLimitWarnings(
   }
   for (const { config } of streams) {
     const error = findUnfinishedRestoreError(config);
-    if (error !== undefined) advise(config.name, `${error.message} The backup has the original values.`);
+    if (error !== undefined) advise(config.name, error.message);
   }
   return warnings;
 }

@@ -162,7 +162,7 @@ for (const version of natsServerVersions.slice(-2)) {
       const faults = (await Promise.all(streams)).flat();
       assert.ok(faults.length === 0, `Repeat with JETSTREAM_TEST_SEED=${testSeed}.\n${faults.join('\n\n')}`);
       assert.deepEqual(
-        refusals.filter((text) => !/num_replicas/.test(text)),
+        refusals.filter((text) => !/num_replicas|could lose its backlog/.test(text)),
         [],
       );
       assert.ok(refusals.length <= (streamCount * commitsPerStream) / 20, refusals.join('\n'));

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ArchivedConsumer } from '../../../archive/bytes/consumerState';
 import { encodeArchiveSample, encodeIncrementSample } from '../../../catalog/streamSample';
 import { resumeAfterSequence } from '../../../config/fields/consumerSettings';
+import { hasRestoreMark } from '../../../config/fields/marks';
 import { isTemporaryReader } from '../../../config/names/isTemporaryReader';
 import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../../config/names/pausedSubject';
 import { endsBackupSet, toBackupError } from '../../../errors';
@@ -15,7 +16,7 @@ import { countOf, formatBytes } from '../../../util/text/format';
 import { hasNoConsumers } from '../../server/hasNoConsumers';
 import { isFailedDial, isOutage } from '../../server/outages';
 import { buildNotRestorableField } from '../../source/notRestorable';
-import { keepsRestoreMark, type DataBackupRun } from '../backupRequest';
+import type { DataBackupRun } from '../backupRequest';
 import { createArchiveResult, getDurableConsumerConfigs } from '../backupStreams';
 import type { ListedStream, StreamBackup } from '../buildBackupManifest';
 import { findConsumersPastPending, invalidAckFloorError, mergeIntoErrorField } from '../incompleteBackup';
@@ -97,7 +98,7 @@ async function readAndAccept(
   const isOmitted = ({ config }: ConsumerInfo) => format === 'v1' && config['mem_storage'] === true;
   const task: ReadStreamTask = {
     kind: 'readStream',
-    keepsRestoreMark: keepsRestoreMark(request),
+    keepsRestoreMark: hasRestoreMark(backup.info.config),
     settings: request.settings,
     stream,
     parent,

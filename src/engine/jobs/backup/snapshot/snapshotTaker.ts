@@ -1,3 +1,4 @@
+import { hasRestoreMark } from '../../../config/fields/marks';
 import { BackupError, skipUnlessCanceled, toBackupError } from '../../../errors';
 import type { StreamInfo } from '../../../model';
 import { isConsumerGone, isConsumerUnreachable, isSnapshotInProgress } from '../../../nats/api/serverTexts';
@@ -10,7 +11,7 @@ import { InFlightLimiter } from '../../run/inFlightLimiter';
 import type { TransferSlot } from '../../run/transferSlot';
 import { unavailableStreamError } from '../../server/findAssignedStream';
 import { isUnreachable, readAvailability } from '../../server/streamAvailability';
-import { keepsRestoreMark, type DataBackupRun } from '../backupRequest';
+import type { DataBackupRun } from '../backupRequest';
 import type { ListedStream, StreamBackup } from '../buildBackupManifest';
 import { mayRejectSnapshot } from '../mayRejectSnapshot';
 import type { OutageRetries } from '../outageRetries';
@@ -207,7 +208,7 @@ export class SnapshotTaker {
       isSmall: sizeClass !== 'large' && configBeforePause === undefined,
       mediumBytes: sizeClass === 'medium' ? size : undefined,
       configBeforePause,
-      keepsRestoreMark: keepsRestoreMark(this.run.request),
+      keepsRestoreMark: hasRestoreMark(info.config),
       shouldFlush: this.run.set.uploadStream === undefined,
       encryption,
       recordsSequences: this.context.recordsSequences,

@@ -2,6 +2,7 @@ import {
   hasApplyMark,
   hasRestoreMark,
   isMarkedField,
+  listMissingConsumers,
   listTemporaryValues,
   withoutMark,
   withRestoreMark,
@@ -14,7 +15,7 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import type { MessagesAtStake } from '../../../results/configurationResults';
 import { minBigint } from '../../../util/bigintBounds';
-import { countOf } from '../../../util/text/format';
+import { countOf, joinFirstNames } from '../../../util/text/format';
 import { countMessagesAtRisk } from '../../configuration/plan/messagesAtRisk';
 import type { OperationRecord } from '../../journal/operationRecord';
 import { isUnfinishedRestore } from '../../journal/unfinishedRestores';
@@ -124,7 +125,21 @@ async function buildLimitReset(
   const lifted = listLiftedLimits(marked).map(({ field }) => field);
   const exceeded = limits.filter((limit) => !lifted.includes(limit.field) && isExceeded(live, limit));
   const unneeded = limits.some(({ field }) => field === 'retention') ? await countUnneeded(api, live) : undefined;
+  const existing = limits.some(({ field }) => field === 'retention')
+    ? await orDenial(api.listConsumerNames(stream))
+    : [];
+  const missing = isBackupError(existing)
+    ? []
+    : listMissingConsumers(
+        marked,
+        existing.map((name) => ({ name })),
+      );
   const warnings = [
+    ...(missing.length === 0
+      ? []
+      : [
+          `The restore has not created these consumers of ${stream}: ${joinFirstNames(missing, 10)}. Restore them first from the backup that it used, or they lose their messages.`,
+        ]),
     ...(unneeded === undefined
       ? []
       : [
@@ -136,7 +151,7 @@ async function buildLimitReset(
     ),
     `If the restore reported no result, stream ${stream} may lack messages or consumers. To be sure, replace it with its backup.`,
   ];
-  return { limits, removesMessages: exceeded.length > 0 || unneeded !== undefined, warnings };
+  return { limits, removesMessages: exceeded.length + missing.length > 0 || unneeded !== undefined, warnings };
 }
 
 /**

@@ -54,12 +54,13 @@ export function withRelaxedLimits(
   config: StreamConfig,
   limits: readonly RelaxedLimit[],
   rules: ServerRules,
+  consumers?: readonly string[],
 ): StreamConfig {
   if (limits.length === 0) return config;
   // A cluster up to 2.12.3 stores a restored configuration without defaults, and would then reject the update that sets
   // the limits back as a change of `max_consumers`.
   const complete = { max_consumers: -1, ...config };
-  if (rules.supportsClosedUpload) return withRestoreMark(complete, limits);
+  if (rules.supportsClosedUpload) return withRestoreMark(complete, limits, consumers);
   return { ...complete, ...Object.fromEntries(limits.map(({ field, relaxed }) => [field, relaxed])) };
 }
 

@@ -1,6 +1,6 @@
 import { adaptConsumer } from '../../../config/fields/consumerSettings';
 import { replicateEphemeral } from '../../../config/fields/explicitReplicas';
-import { withMark } from '../../../config/fields/marks';
+import { withRestoreMark } from '../../../config/fields/marks';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { isBackupError, toBackupError } from '../../../errors';
 import type { ConsumerSnapshot, StreamConfig } from '../../../model';
@@ -52,7 +52,7 @@ export async function declareUnassignedConsumers(
     remaining.map(({ name }) => name),
     10,
   );
-  const isRelaxed = await keepMessages(api, stream);
+  const isRelaxed = await keepMessages(api, stream, remaining);
   const text =
     `The meta leader is older than the server of ${stream}, so it has not assigned these consumers: ${names}. ${cause} ` +
     (isRelaxed ? 'The stream has limits retention until they are back, which keeps their messages. ' : '') +
@@ -97,10 +97,18 @@ async function declare(
 }
 
 /** Gives an interest stream limits retention. Returns whether it did. */
-async function keepMessages(api: JetStreamApi, stream: string): Promise<boolean> {
+async function keepMessages(
+  api: JetStreamApi,
+  stream: string,
+  unassigned: readonly ConsumerSnapshot[],
+): Promise<boolean> {
   const { config } = await api.streamInfo(stream);
   if (config.retention !== 'interest') return false;
-  return !isBackupError(
-    await orDenial(api.updateStream(withMark('restore', withoutServerMetadata(config), { retention: 'limits' }))),
+  const retention = { field: 'retention', relaxed: 'limits', planned: 'interest' } as const;
+  const marked = withRestoreMark(
+    withoutServerMetadata(config),
+    [retention],
+    unassigned.map(({ name }) => name),
   );
+  return !isBackupError(await orDenial(api.updateStream(marked)));
 }

@@ -41,6 +41,7 @@ import {
   archivePathOf,
   createFailedResult,
   createNotRestoredResult,
+  listDurableConsumers,
   type PlannedStream,
   type PlannedUpload,
   type RestorePlan,
@@ -330,7 +331,12 @@ export class StreamRestorer {
     const idleTimeoutOption = idleTimeoutMs === undefined ? {} : { idleTimeoutMs };
     const abortOptions = confirmedDeletions.includes(stream) ? { abortReplyTimeoutMs: cleanupAbortReplyTimeoutMs } : {};
     const { rules, clustered } = this.api;
-    const uploadedConfig = withRelaxedLimits(config, limits, rules);
+    const uploadedConfig = withRelaxedLimits(
+      config,
+      limits,
+      rules,
+      listDurableConsumers(upload).map(({ name }) => name),
+    );
     const baseFields = { settings, serverVersion: rules.version, clustered, stream, config: uploadedConfig, state };
     const changes = {
       ...(index && { index }),

@@ -149,7 +149,7 @@ export class TemporaryLimits {
 async function assertConsumersExist(api: JetStreamApi, upload: PlannedUpload, signal: AbortSignal): Promise<void> {
   let fewest = Infinity;
   let lastProgressTime = 0;
-  const missing = await poll(() => listMissingConsumers(api, upload, signal), {
+  const missing = await poll(() => readMissingConsumers(api, upload, signal), {
     delayMs: pollIntervalMs,
     isDone: ({ length }) => {
       if (length < fewest) lastProgressTime = performance.now();
@@ -162,7 +162,7 @@ async function assertConsumersExist(api: JetStreamApi, upload: PlannedUpload, si
   throw new BackupError('restoredDiffers', text);
 }
 
-async function listMissingConsumers(api: JetStreamApi, upload: PlannedUpload, signal: AbortSignal): Promise<string[]> {
+async function readMissingConsumers(api: JetStreamApi, upload: PlannedUpload, signal: AbortSignal): Promise<string[]> {
   const { name: stream } = upload.config;
   const live = await retryRequest(api.connection, `Reading stream ${stream}`, signal, () =>
     orDenial(api.listConsumers(stream)),
