@@ -18,8 +18,10 @@ export async function runWithHold(
 ) {
   let held: Promise<unknown> | undefined;
   const kill = () => new Promise(() => void run.child.kill('SIGKILL'));
-  const hold = (bytes: Buffer) =>
-    at(bytes.toString('latin1')) ? (held ??= meanwhile === 'kill' ? kill() : meanwhile()) : undefined;
+  const hold = (bytes: Buffer) => {
+    if (!at(bytes.toString('latin1'))) return undefined;
+    return meanwhile === 'kill' ? (held ??= kill()) : (held ??= meanwhile()).catch(kill);
+  };
   const relay = await startRelay({ target: new URL(url).host, hold });
   tool.select(relay.url);
   const run = tool.start(...args);
@@ -27,6 +29,7 @@ export async function runWithHold(
   await relay.cut();
   tool.select(url);
   if (held === undefined) throw new Error(`No request was held:\n${result.out}${result.log}`);
+  if (meanwhile !== 'kill') await held;
   return result;
 }
 
