@@ -70,8 +70,8 @@ describe('an update that can give an interest stream new replicas', () => {
     assert.deepEqual([retention, subjects, stored], ['interest', ['UPDATED'], placement]);
   });
 
-  it('is refused for a follower with a size limit, which cannot be paused @quick', async () => {
-    await create('FOLLOWER', { ...limited, sources: [{ name: 'ELSEWHERE' }] });
+  it('is refused for a follower with a limit that cannot be lifted, because it cannot be paused @quick', async () => {
+    await create('FOLLOWER', { ...limited, max_msgs_per_subject: 5, sources: [{ name: 'ELSEWHERE' }] });
     assert.match(rejectionsOf(await planChange('FOLLOWER', { placement })), /cannot be paused/);
   });
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { RetentionPolicy, StorageType, type StreamConfig } from 'nats';
 import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
@@ -126,6 +127,8 @@ eachServer('a restore plan', (server, version) => {
   });
 
   it('rejects a max_age that would drop every message, but accepts one that drops none', async () => {
+    // The backup can be younger than that max_age.
+    await delay(100);
     await assertRestoreRejected(
       createMaxAgeOverride(1e8),
       'invalidOption',

@@ -63,7 +63,7 @@ for (const version of smallStoreVersions.filter(countsArchive)) {
       await killRestore();
       await store.publish(1);
       await withClient(store.url(), (_, jsm) => jsm.streams.update('ORDERS', { description: 'later' }));
-      const next = await tool.run(0, ...buildArguments(source, '--existing', 'skip', '--dry-run'));
+      const next = await tool.run(3, ...buildArguments(source, '--existing', 'skip', '--dry-run'));
       assert.match(next.out, /restore of stream ORDERS .* did not finish.* max_bytes -1 instead of 12582912/);
       assert.match((await resolve(0, 'finish')).out, /set max_bytes of ORDERS to 12582912/);
       await store.assertHolds(12, 6);
@@ -76,11 +76,11 @@ for (const version of smallStoreVersions.filter(countsArchive)) {
       assert.match((await resolve(0, 'finish', '--dry-run')).out, /replacement .* max_bytes -1 instead of 12582912/);
     });
 
-    it('is reported by a backup that saves it', async () => {
+    it('is reported by a backup until the user sets it back', async () => {
       await killRestore();
       const backUp = () =>
         tool.run(0, 'backup', '--server', store.url(), '--name', 'test', '--directory', store.folder('safe'));
-      assert.match((await backUp()).out, /backup of stream ORDERS has max_bytes -1 instead of 12582912/);
+      assert.match((await backUp()).out, /restore of stream ORDERS .* has max_bytes -1 instead of 12582912/);
       await withClient(store.url(), (_, jsm) => jsm.streams.update('ORDERS', { max_bytes: 12 * mebibyte }));
       assert.doesNotMatch((await backUp()).out, /max_bytes/);
     });
