@@ -94,6 +94,9 @@ for (const { version, replicas } of targets) {
       write({ ...mirror, max_msgs: 100 }, filtered);
       await applyWithHold(null, 'kill');
       await awaitCopies();
+      write({ ...mirror, max_msgs: 100, retention: 'limits' }, filtered);
+      assert.match(await tool.plan(0), /Deletes.* 900 messages/);
+      write({ ...mirror, max_msgs: 100 }, filtered);
       await tool.apply(0);
       await assertBacklog(50);
     });

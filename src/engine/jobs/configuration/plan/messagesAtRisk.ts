@@ -223,7 +223,7 @@ export async function countMessagesAtRisk(
   if (info.state.messages === 0) return undefined;
   const before = withStreamDefaults(withoutApplyMark(info.config), version);
   // The sweep of an apply removes the excess before it sets a lifted limit back, unless that limit would have done so anyway.
-  const lifted = hasApplyMark(info.config) ? listLiftedLimits(info.config) : [];
+  const lifted = hasApplyMark(info.config) && desired['retention'] === 'interest' ? listLiftedLimits(info.config) : [];
   const unchanged = lifted.filter(({ field, planned }) => Number(desired[field]) >= Number(planned));
   const after = predictStoredStream(
     { ...desired, ...Object.fromEntries(unchanged.map(({ field }) => [field, -1])) },
