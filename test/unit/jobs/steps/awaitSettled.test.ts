@@ -9,6 +9,11 @@ import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi'
 import { neverAborted } from '../../../../src/engine/util/async/abort';
 
 describe('the wait for replicas', () => {
+  let readings = 0;
+  beforeEach(() => {
+    mock.method(performance, 'now', () => readings * 40_000);
+    mock.method(timers, 'setTimeout', () => setImmediate());
+  });
   afterEach(() => mock.restoreAll());
 
   const current = { current: true, lag: 0 };
@@ -25,9 +30,7 @@ describe('the wait for replicas', () => {
     options: Partial<WaitOptions>,
     findConsumer?: (reading: number, name: string) => unknown,
   ) {
-    let readings = 0;
-    mock.method(performance, 'now', () => readings * 40_000);
-    mock.method(timers, 'setTimeout', () => setImmediate());
+    readings = 0;
     const api = {
       streamInfo: () => {
         const cluster = toGroup(readReplicas(readings++));
