@@ -146,6 +146,13 @@ for (const version of natsServerVersions.slice(-2)) {
       await publish('needed', 50);
       await tool.run(0, 'backup', '--directory', 'first');
       await requestApi(client, 'STREAM.DELETE.JOBS');
+    });
+    afterEach(async () => {
+      await client.close();
+      await cluster.stop();
+    });
+
+    async function killRestore(): Promise<void> {
       let isUploaded = false;
       const at = (text: string) =>
         (isUploaded ||= text.includes('STREAM.RESTORE.JOBS')) &&
@@ -160,13 +167,8 @@ for (const version of natsServerVersions.slice(-2)) {
         '--directory',
         'first',
       );
-      await publish('other', 200);
       tool.select(cluster.servers[2]!.url);
-    });
-    afterEach(async () => {
-      await client.close();
-      await cluster.stop();
-    });
+    }
 
     async function publish(subject: string, length: number): Promise<void> {
       const acks = await Promise.all(Array.from({ length }, () => client.jetstream().publish(`origin.${subject}`)));
@@ -182,6 +184,8 @@ for (const version of natsServerVersions.slice(-2)) {
     }
 
     it('is saved with its own values, reported and finished on another machine', async () => {
+      await killRestore();
+      await publish('other', 200);
       const report =
         /restore of stream JOBS is in progress or did not finish, so the stream has retention limits instead of interest and max_msgs -1 instead of 100[^]*--resolve finish/;
       assert.match((await tool.run(0, 'backup', '--directory', 'nightly')).out, report);
@@ -195,8 +199,9 @@ for (const version of natsServerVersions.slice(-2)) {
       await assertFinished();
     });
 
-    it('is finished with its record through another server', async () => {
+    it('is finished with its record through another server, although no other stream identifies the cluster', async () => {
       await requestApi(client, 'STREAM.DELETE.ORIGIN');
+      await killRestore();
       await tool.run(0, ...finish, '--directory', 'first', '--confirm', 'JOBS');
       rmSync(tool.folder('nats', 'stream_ORIGIN.json'));
       await assertFinished();
