@@ -122,8 +122,8 @@ async function runPlans(
   }
   const destroyed = listStreamsToConfirm(plans);
   const question = `${resolution === 'finish' ? 'Finish' : 'Roll back'} ${countText}?`;
-  const mayBeRunning = plans.flatMap(({ limitReset, operation }) =>
-    limitReset?.removesMessages === false ? operation.stream : [],
+  const mayBeRunning = plans.flatMap((plan) =>
+    plan.mayBeRunning && !plan.limitReset?.removesMessages ? plan.operation.stream : [],
   );
   await approvePlan(invocation, { lines, question, destroyed, mayBeRunning }, ctx.signal);
 

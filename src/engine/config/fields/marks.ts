@@ -1,6 +1,7 @@
 /**
  * An apply that takes several steps, and the upload of a restore, give some fields a temporary value. A mark in the metadata keeps
- * the user's own values, so that any machine can finish the change, and so that no backup or export records a temporary value.
+ * the user's own values, so that any machine can finish the change. Exports and backups record the user's values, except for a safety
+ * backup, and for any backup while the upload lacks a consumer.
  */
 import type { JsonObject, JsonValue } from '../../model';
 import type { ComparedField } from '../../results/configurationResults';
@@ -90,10 +91,10 @@ export function withRestoreMark<T extends JsonObject>(
 }
 
 /** Returns the consumers for which an upload has limits retention, and that do not exist. */
-export function listMissingConsumers(config: JsonObject, existing: readonly { name: string }[]): string[] {
+export function listMissingConsumers(config: JsonObject, existing: readonly string[]): string[] {
   const { consumers } = readMark(config);
   if (!Array.isArray(consumers) || !listTemporaryFields(config).includes('retention')) return [];
-  const names = new Set(existing.map(({ name }) => name));
+  const names = new Set(existing);
   return consumers.filter((name): name is string => typeof name === 'string' && !names.has(name));
 }
 

@@ -106,7 +106,13 @@ export async function writeConfigurations(
         unresponsiveReaders = [],
       } = isBackupError(listing) ? noConsumers : listing;
       // With its own retention, the stream would lose the messages of those consumers as soon as it is restored.
-      if (listMissingConsumers(live, consumers).length > 0) info = { ...listed, config: live };
+      if (
+        listMissingConsumers(
+          live,
+          consumers.map((each) => each.name),
+        ).length > 0
+      )
+        info = { ...listed, config: live };
       const shortLeader =
         request.data && !request.isForPlanning
           ? await findShortLeader(api, info, request.consumers ? consumers : undefined).catch(skipUnlessCanceled)

@@ -4,6 +4,7 @@ import {
   compareNames,
   describeOperation,
   dismissOperation,
+  hasRecord,
   listClosedStreams,
   mayHaveLeftStreamClosed,
   planResolutions,
@@ -161,7 +162,7 @@ export class Operations implements Disposable {
     const streams = formatStreamNameOrCount(plans.map(({ operation }) => operation.stream));
     const title = t('Resolving the operation on {0} in {1}', streams, context);
     const { operation: first } = plans[0]!;
-    const location = first.folder === '' ? {} : { safetyFolder: locationOf(first) };
+    const location = hasRecord(first) ? { safetyFolder: locationOf(first) } : {};
     try {
       const outcomes = await this.transfers.run(context, { title }, (target, ctx) =>
         resolveOperations({ ...target, ...location, confirmed: listStreamsToConfirm(plans) }, plans, ctx),

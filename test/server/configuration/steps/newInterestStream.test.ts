@@ -4,6 +4,7 @@ import { createsConsumer, runWithHold } from '../../../support/cli/runWithHold';
 import { useConfigurationTool } from '../../../support/cli/useConfigurationTool';
 import { eventually } from '../../../support/eventually';
 import { startCluster } from '../../../support/servers/cluster';
+import { createReservedAccount } from '../../../support/servers/limitedAccounts';
 import { startNatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions, newestVersion } from '../../../support/servers/tools';
 import { requestApi } from '../../../support/streams/consumerClients';
@@ -128,3 +129,39 @@ for (const { version, replicas } of targets) {
     });
   });
 }
+
+describe('a new interest mirror with a filtered consumer, in an account that requires max_bytes @quick', () => {
+  const tool = useConfigurationTool();
+
+  it('is refused unless its origin fits, and the advised applies keep its backlog', async () => {
+    const server = await startNatsServer({ version: newestVersion, ...createReservedAccount(1e7, 1) });
+    const client = await connect({ servers: server.url });
+    const write = (fields: object) =>
+      tool.write({
+        'stream_M.json': { name: 'M', mirror: { name: 'ORIGIN' }, retention: 'interest', max_bytes: 9000, ...fields },
+        'stream_M_consumer_C.json': { durable_name: 'C', ack_policy: 'explicit', filter_subject: 'origin.needed' },
+      });
+    const readState = async (name: string) => (await requestApi<StreamInfo>(client, `STREAM.INFO.${name}`)).state;
+    try {
+      tool.select(server.url);
+      await requestApi(client, 'STREAM.CREATE.ORIGIN', { name: 'ORIGIN', subjects: ['origin.*'], max_bytes: 1e6 });
+      write({});
+      await tool.plan(0);
+      for (let index = 0; index < 1000; index += 1) client.publish(index < 50 ? 'origin.needed' : 'origin.other');
+      await eventually(async () => assert.equal((await readState('ORIGIN')).messages, 1000));
+      assert.match(await tool.apply(1), /Create it with limits retention and a max_bytes that holds all of its origin/);
+
+      write({ retention: 'limits', max_bytes: 1e6 });
+      await tool.apply(0);
+      await eventually(async () => assert.equal((await readState('M')).messages, 1000));
+      write({ max_bytes: 1e6 });
+      await tool.apply(0, '--confirm', 'M', '--no-backup-first');
+      write({});
+      await tool.apply(0);
+      assert.equal((await requestApi<ConsumerInfo>(client, 'CONSUMER.INFO.M.C')).num_pending, 50);
+    } finally {
+      await client.close();
+      await server.stop();
+    }
+  });
+});

@@ -1,6 +1,12 @@
-import { closedSubjectOf, isUndoable, listTemporaryFields, withoutApplyMark } from '../../../config/fields/marks';
+import {
+  closedSubjectOf,
+  isMarkedField,
+  isUndoable,
+  listTemporaryFields,
+  withoutApplyMark,
+} from '../../../config/fields/marks';
 import { hasWrongReplicas } from '../../../config/fields/consumerSettings';
-import { mirrorAndSourcesOf } from '../../../config/names/origins';
+import { mirrorAndSourcesOf, originStreamNamesOf } from '../../../config/names/origins';
 import { limitsForReplicas } from '../../../config/verdict/server/accountRules';
 import { evaluateStreamUpdate } from '../../../config/verdict/evaluateConfiguration';
 import { BackupError, toPlainError } from '../../../errors';
@@ -11,6 +17,7 @@ import { groupYielding, mapYielding } from '../../../util/async/eventLoopYielder
 import { joinNames } from '../../../util/text/format';
 import { describeSteps } from '../../steps/describeSteps';
 import { listSteps, pausesPublishers } from '../../steps/listSteps';
+import { listLimitsToLift, mayEvict } from '../../steps/sizeLimits';
 import { isRequiredWait, replicasOf, type Step, type StreamChange, type StreamFacts } from '../../steps/step';
 import { findMissingInterest } from '../../steps/updateSteps';
 import { isSent, toRefusedItem, type PlannedConfiguration } from './plan';
@@ -53,6 +60,7 @@ export async function planSteps(
       findMissingInterest(change, items.filter(isRefusedConsumer)) ??
       findUnreplicatedConsumers(change, account) ??
       findPauseObstacle(change, steps) ??
+      findMirrorObstacle(change, steps, account) ??
       findWaitObstacle(stream, steps, account, servers, clusters) ??
       findLimitObstacle(change, steps, server);
     if (obstacle !== undefined) {
@@ -146,6 +154,26 @@ function findPauseObstacle({ live, canClose }: StreamChange, steps: readonly Ste
     'It needs limits retention until its new replicas are ready, and its size limit could remove the backlog meanwhile. ' +
     `${canClose ? 'A mirror or sourcing stream cannot be paused, and that limit cannot be lifted.' : 'It cannot be paused, because another stream listens on "*".'} ` +
     'Remove the size limit in one apply, make this change in the next, and then set the limit again.'
+  );
+}
+
+/** A new interest mirror has limits retention until its consumers exist. If it must keep `max_bytes`, its origin has to fit, with room to grow. */
+function findMirrorObstacle(
+  { live, consumers }: StreamChange,
+  [first]: readonly Step[],
+  { streams }: PlanAccount,
+): string | undefined {
+  if (live !== undefined || first?.kind !== 'stream') return undefined;
+  const { config } = first;
+  const configs = consumers.map(({ wanted }) => wanted);
+  if (!isMarkedField(config, 'retention') || !mayEvict(config) || listLimitsToLift(config, configs).length === 0)
+    return undefined;
+  const [origin] = originStreamNamesOf(config);
+  if (origin !== undefined && Number(streams.get(origin)?.state.bytes ?? 0) * 2 <= Number(config.max_bytes))
+    return undefined;
+  return (
+    'Its account requires max_bytes, so the copies that no consumer needs could evict the others before the consumers exist. ' +
+    'Create it with limits retention and a max_bytes that holds all of its origin. Change its retention in the next apply, and lower max_bytes in a third.'
   );
 }
 

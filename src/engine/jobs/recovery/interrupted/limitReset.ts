@@ -124,16 +124,10 @@ async function buildLimitReset(
   // These are set back only if that removes no message.
   const lifted = listLiftedLimits(marked).map(({ field }) => field);
   const exceeded = limits.filter((limit) => !lifted.includes(limit.field) && isExceeded(live, limit));
-  const unneeded = limits.some(({ field }) => field === 'retention') ? await countUnneeded(api, live) : undefined;
-  const existing = limits.some(({ field }) => field === 'retention')
-    ? await orDenial(api.listConsumerNames(stream))
-    : [];
-  const missing = isBackupError(existing)
-    ? []
-    : listMissingConsumers(
-        marked,
-        existing.map((name) => ({ name })),
-      );
+  const lacksInterest = limits.some(({ field }) => field === 'retention');
+  const unneeded = lacksInterest ? await countUnneeded(api, live) : undefined;
+  const existing = lacksInterest ? await orDenial(api.listConsumerNames(stream)) : [];
+  const missing = isBackupError(existing) ? [] : listMissingConsumers(marked, existing);
   const warnings = [
     ...(missing.length === 0
       ? []

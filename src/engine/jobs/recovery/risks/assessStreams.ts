@@ -41,59 +41,57 @@ export function assessStream(
   streamsByName: ReadonlyMap<string, SeenStream>,
 ): StreamRecovery {
   const conditions = evaluateRecoveryConditions(stream, clusterState);
-  const status = withShortReplicas(stream, conditions, classifyStream(stream, conditions, clusterState, streamsByName));
+  const problems = [
+    findShortReplicas(stream, conditions),
+    findPause(stream),
+    findConsumersAhead(stream),
+    findUnfinishedRestore(stream),
+  ];
   return {
     ...stream,
     quorumNeeded: quorumOf(stream.replicas),
     current: stream.peers.filter(({ state }) => state === 'current').length,
-    ...withUnfinishedRestore(stream, withConsumersAhead(stream, withPause(stream, status))),
+    ...problems.reduce(addProblem, classifyStream(stream, conditions, clusterState, streamsByName)),
     conditions,
   };
 }
 
-/** Adds the replicas that lack awaited messages to a status. They determine it if the stream needs no other action. */
-function withShortReplicas(
-  stream: SeenStream,
-  { freeServer }: RecoveryConditions,
-  status: StreamVerdict,
-): StreamVerdict {
+function findShortReplicas(stream: SeenStream, { freeServer }: RecoveryConditions): StreamVerdict | undefined {
   const short = listShortReplicas(stream);
   const [first] = short;
-  if (first === undefined) return status;
+  if (first === undefined) return undefined;
   const problems = short.map(
     ({ server, missingMessages }) =>
       `Replica ${server} counts as current, but lacks at least ${countOf(missingMessages, 'message')}.`,
   );
   const why = `${problems.join(' ')} A consumer whose leader is on ${short.length === 1 ? first.server : 'such a server'} skips the missing messages, which are then lost.`;
-  if (needsAction(status)) return { ...status, why: `${status.why} ${why}` };
   if (short.length > 1 || freeServer.candidate === undefined) return { verdict: 'shortReplica', why };
   const command: RecoveryCommand = { id: 'removePeer', options: { stream: stream.name, peer: first.server } };
   return { verdict: 'shortReplica', why, command };
 }
 
-/** Adds a pause to a status. It determines the status if the stream needs no other action. */
-function withPause({ name, isPaused }: SeenStream, status: StreamVerdict): StreamVerdict {
-  if (!isPaused) return status;
-  const why = `It rejects publishers. ${createPlaceholderSubjectError(name).message}`;
-  return needsAction(status) ? { ...status, why: `${status.why} ${why}` } : { verdict: 'paused', why };
+function findPause({ name, isPaused }: SeenStream): StreamVerdict | undefined {
+  if (!isPaused) return undefined;
+  return { verdict: 'paused', why: `It rejects publishers. ${createPlaceholderSubjectError(name).message}` };
 }
 
-/** Adds an unfinished restore to a status. It determines the status if the stream needs no other action. */
-function withUnfinishedRestore({ unfinishedRestore }: SeenStream, status: StreamVerdict): StreamVerdict {
-  if (unfinishedRestore === undefined) return status;
-  const { text: why } = unfinishedRestore;
-  return needsAction(status) ? { ...status, why: `${status.why} ${why}` } : { verdict: 'unfinishedRestore', why };
+function findUnfinishedRestore({ unfinishedRestore }: SeenStream): StreamVerdict | undefined {
+  return unfinishedRestore && { verdict: 'unfinishedRestore', why: unfinishedRestore.text };
+}
+
+/** Adds a problem to a status. It determines the status if the stream needs no other action. */
+function addProblem(status: StreamVerdict, problem: StreamVerdict | undefined): StreamVerdict {
+  if (problem === undefined) return status;
+  return needsAction(status) ? { ...status, why: `${status.why} ${problem.why}` } : problem;
 }
 
 function needsAction({ verdict }: StreamVerdict): boolean {
   return verdict !== 'healthy' && verdict !== 'healsByItself';
 }
 
-/** Adds the consumers that skip messages to a status. They determine it if the stream needs no other action. */
-function withConsumersAhead({ name: stream, consumersAhead }: SeenStream, status: StreamVerdict): StreamVerdict {
-  if (consumersAhead === undefined) return status;
+function findConsumersAhead({ name: stream, consumersAhead }: SeenStream): StreamVerdict | undefined {
+  if (consumersAhead === undefined) return undefined;
   const why = describeConsumersAhead(stream, consumersAhead).join(' ');
-  if (needsAction(status)) return { ...status, why: `${status.why} ${why}` };
   const consumers = consumersAhead.flatMap(({ name, remedy }) => (remedy === 'newConsumer' ? [] : name));
   const startSequence = consumersAhead.some(({ remedy }) => remedy === 'startSequence');
   const command: RecoveryCommand = {
