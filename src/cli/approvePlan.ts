@@ -6,14 +6,14 @@ import {
   type Confirmation,
   type ConfirmationKind,
 } from '../engine';
-import { countOf, quoteShellWord } from '../engine/helpers';
+import { countOf, quoteInSentence } from '../engine/helpers';
 import { formatFlag } from './formatFlags';
-import { clearProgress, printPlan, toTerminalText } from './output';
+import { clearProgress, printPlan, toTerminalText, type Line } from './output';
 import type { Invocation } from './readArguments';
 
 /** A plan that changes a server or deletes backups. */
 interface PlanToApprove {
-  lines: readonly string[];
+  lines: readonly Line[];
   /** The question, such as "Delete 3 sets?" */
   question: string;
   /** The name that answers the question instead of "yes". Typing it also confirms the streams in `merged`. */
@@ -86,9 +86,8 @@ export async function approvePlan(invocation: Invocation, plan: PlanToApprove, s
   const wildcardNote = unconfirmed.length > 0 && confirm.includes('*') ? [describeWildcard(invocation)] : [];
   if (isInteractive) printPlan(process.stderr, [...lines, ...wildcardNote]);
   else if (!json || !invocation.quiet) printPlan(json ? process.stderr : process.stdout, lines);
-  const missing = isInteractive
-    ? []
-    : [...(yes ? [] : ['--yes']), ...formatFlag('confirm', unconfirmed).map(quoteShellWord)];
+  const words = isInteractive ? [] : [...(yes ? [] : ['--yes']), ...formatFlag('confirm', unconfirmed)];
+  const missing = words.map(quoteInSentence);
   if (missing.length === 0) {
     await plan.check?.();
     if (isInteractive) await promptForApproval(plan, unconfirmed, signal);
@@ -98,9 +97,13 @@ export async function approvePlan(invocation: Invocation, plan: PlanToApprove, s
   const totals = [...Map.groupBy(effects, ({ kind }) => kind)].flatMap(
     ([kind, all]) => effectTexts[kind].total?.(countOf(new Set(all.map(({ stream }) => stream)).size, 'stream')) ?? [],
   );
-  const text = ['Nothing was changed.', ...totals, ...wildcardNote, `To proceed, add ${missing.join(' ')}`].join(' ');
+  const hasUnusualName = missing.includes(undefined);
+  const advice = hasUnusualName
+    ? 'The plan needs --yes, and --confirm for each such stream.'
+    : `To proceed, add ${missing.join(' ')}`;
+  const text = ['Nothing was changed.', ...totals, ...wildcardNote, advice].join(' ');
   const confirmed = [...confirm.filter((name) => name !== '*'), ...unconfirmed];
-  const isRepeated = invocation.command === 'restore' && unconfirmed.length > 0;
+  const isRepeated = hasUnusualName || (invocation.command === 'restore' && unconfirmed.length > 0);
   throw new BackupError(
     'invalidOption',
     text,

@@ -1,4 +1,4 @@
-import { descriptorOf } from '../engine/helpers';
+import { descriptorOf, redact } from '../engine/helpers';
 import { connectionFlags, type FlagName, type FlagValues } from './flags';
 
 type FlagValue = string | boolean | readonly string[] | undefined;
@@ -25,11 +25,12 @@ export function namesOf<Name extends FlagName>(group: Partial<Record<Name, unkno
   return Object.keys(group) as Name[];
 }
 
-/** Repeats flags. No other command can read the path that a shell gave to `<(…)`, so it becomes a placeholder. */
+/** Repeats flags. A placeholder replaces a configuration with a secret, and the path that a shell gave to `<(…)`, which no other command can read. */
 export function repeatFlags(values: Partial<Record<FlagName, FlagValue>>, names: readonly FlagName[]): string[] {
   return names.flatMap((name) => {
     const placeholder = name === 'identity' ? '<KEY FILE>' : '<FILE>';
-    return formatFlag(name, values[name]).map((word) => ((descriptorOf(word) ?? 0) > 0 ? placeholder : word));
+    const isHidden = (word: string) => (descriptorOf(word) ?? 0) > 0 || (name === 'config' && redact(word) !== word);
+    return formatFlag(name, values[name]).map((word) => (isHidden(word) ? placeholder : word));
   });
 }
 

@@ -1,17 +1,17 @@
 import { basename } from 'node:path';
 import { collectSteps, type NextStep } from '../engine';
-import { asOfTimeOf, countOf, joinNames, quoteShellWord } from '../engine/helpers';
+import { asOfTimeOf, countOf, joinNames, ShellCommand } from '../engine/helpers';
 import { commandTable, fileSelection, placement, recipients } from './commandTable';
 import { formatApplyFlags, keepKeys, repeatCommand, repeatWithoutBackup } from './formatApplyFlags';
 import { formatFlag, repeatFlags } from './formatFlags';
-import { formatNatsCommand } from './formatNatsCommand';
+import { formatNatsCommand, type NatsCommand } from './formatNatsCommand';
 import { formatConsumerFlags, formatRepairFlags, formatRestoreFlags, isCorrection } from './formatRestoreFlags';
 import { findScope, formatToolCommand, type Command, type Scope } from './formatToolCommand';
-import type { Outcome } from './output';
+import type { Line, Outcome } from './output';
 import type { Invocation } from './readArguments';
 
 /** A step with its command line for a POSIX shell. Text in angle brackets is a placeholder for the user to fill in. */
-export type FormattedStep = NextStep & { goal: string; command: string };
+export type FormattedStep = NextStep & { goal: string; command: ShellCommand };
 
 const maxPrintedSteps = 10;
 
@@ -28,7 +28,8 @@ export async function withCommandLines(
   const { steps: own, ...rest } = outcome;
   const steps = await formatNextSteps(invocation, collectSteps([{ steps: own }, outcome.error]), signal);
   if (steps.length === 0) return rest;
-  const unprinted = steps.filter(({ command }) => !outcome.details.some((line) => line.trim() === command));
+  const printed = new Set(outcome.details.map((line) => line.toString().trim()));
+  const unprinted = steps.filter(({ command }) => !printed.has(command.toString()));
   const nextSteps = [...(outcome.nextSteps ?? []), ...toLines(unprinted)];
   return { ...rest, steps, ...(nextSteps.length > 0 && { nextSteps }) };
 }
@@ -38,7 +39,7 @@ export async function describeNextSteps(
   invocation: Invocation,
   steps: readonly NextStep[],
   signal?: AbortSignal,
-): Promise<string[]> {
+): Promise<Line[]> {
   return toLines(await formatNextSteps(invocation, steps, signal));
 }
 
@@ -57,9 +58,10 @@ export async function formatNextSteps(
   for (const step of steps) {
     const command = toCommand(step, scope);
     if (command === undefined) continue;
-    const line = command.isNatsCli
-      ? formatNatsCommand(command, invocation.flags, scope.context)
-      : await formatToolCommand(command, scope);
+    const line =
+      'subcommand' in command
+        ? formatNatsCommand(command, invocation.flags, scope.context)
+        : await formatToolCommand(command, scope);
     formatted.push({ ...step, goal: step.goal ?? command.goal, command: line });
   }
   return formatted;
@@ -67,15 +69,15 @@ export async function formatNextSteps(
 
 /** Joins the resolutions that differ only in their stream, because a kill can leave many streams closed. */
 function joinResolutions(steps: readonly FormattedStep[]): FormattedStep[] {
-  const flagOf = (step: FormattedStep) =>
-    step.kind === 'resolve' ? formatFlag('stream', step.stream).map(quoteShellWord).join(' ') : '';
-  const groups = Map.groupBy(steps, (step) =>
-    step.kind === 'resolve' ? step.command.replace(flagOf(step), '') : step,
-  );
+  const flagOf = (step: FormattedStep) => (step.kind === 'resolve' ? formatFlag('stream', step.stream) : []);
+  // The flag follows `jetstream-backup restore --resolve ACTION`.
+  const withFlags = (step: FormattedStep, flags: string[]) =>
+    step.command.words.toSpliced(4, flagOf(step).length, ...flags);
+  const groups = Map.groupBy(steps, (step) => (step.kind === 'resolve' ? JSON.stringify(withFlags(step, [])) : step));
   return [...groups.values()].flatMap((group) => {
     const [first] = group;
     if (first?.kind !== 'resolve' || group.length === 1) return group;
-    const command = first.command.replace(flagOf(first), () => group.map(flagOf).join(' '));
+    const command = new ShellCommand(withFlags(first, group.flatMap(flagOf)));
     const goal =
       first.resolution === 'dismiss'
         ? 'dismiss the records, if you have already recovered all these streams in another way'
@@ -84,7 +86,7 @@ function joinResolutions(steps: readonly FormattedStep[]): FormattedStep[] {
   });
 }
 
-function toLines(separate: readonly FormattedStep[]): string[] {
+function toLines(separate: readonly FormattedStep[]): Line[] {
   const steps = joinResolutions(separate);
   const lines = steps
     // The many keys of a bucket must not displace the other commands.
@@ -92,7 +94,7 @@ function toLines(separate: readonly FormattedStep[]): string[] {
     .slice(0, maxPrintedSteps)
     .flatMap(({ goal, command }, index, printed) => [
       ...(printed[index - 1]?.goal === goal ? [] : [`To ${goal}, run:`]),
-      `  ${command}`,
+      command.indented(2),
     ]);
   const omitted = steps.length - maxPrintedSteps;
   return omitted > 0
@@ -100,7 +102,10 @@ function toLines(separate: readonly FormattedStep[]): string[] {
     : lines;
 }
 
-function toCommand(step: NextStep, { invocation, location: ownLocation, name }: Scope): Command | undefined {
+function toCommand(
+  step: NextStep,
+  { invocation, location: ownLocation, name }: Scope,
+): Command | NatsCommand | undefined {
   // Nothing can be written to the earlier versions of a bucket.
   if (asOfTimeOf(ownLocation) !== undefined && (step.kind === 'backUp' || step.kind === 'acceptLoss')) return undefined;
   // The correction would discard the user's own changes to the configuration. Its error says what to add to them.
@@ -214,49 +219,34 @@ function toCommand(step: NextStep, { invocation, location: ownLocation, name }: 
     case 'removePeer':
       return {
         goal: `remove ${step.server} from ${step.stream}`,
-        words: ['stream', 'cluster', 'peer-remove', step.stream, step.server],
-        isNatsCli: true,
+        subcommand: 'stream cluster peer-remove',
+        operands: [step.stream, step.server],
       };
     case 'removeServer':
       return {
         goal: `remove ${step.server} from the cluster`,
-        words: [
-          'server',
-          'cluster',
-          'peer-remove',
-          step.peerId ?? step.server,
-          ...formatFlag('js-domain', step.domain),
-        ],
-        isNatsCli: true,
+        subcommand: 'server cluster peer-remove',
+        operands: [step.peerId ?? step.server],
+        flags: formatFlag('js-domain', step.domain),
         needsSystemContext: true,
         contextPlaceholder: step.needsOtherContext && '<SYSTEM-CONTEXT WITHOUT A DOMAIN>',
       };
     case 'stepDown': {
       const { stream, consumer, preferred } = step;
-      const group = consumer === undefined ? [stream] : [stream, consumer];
       return {
         goal: 'move the leaders',
-        words: [
-          consumer === undefined ? 'stream' : 'consumer',
-          ...['cluster', 'step-down', ...group],
-          ...(preferred === undefined ? [] : ['--preferred', preferred]),
-        ],
-        isNatsCli: true,
+        subcommand: `${consumer === undefined ? 'stream' : 'consumer'} cluster step-down`,
+        operands: consumer === undefined ? [stream] : [stream, consumer],
+        flags: formatFlag('preferred', preferred),
       };
     }
     case 'resetConsumer':
-      return {
-        goal: 'reset the consumer',
-        words: ['request'],
-        operands: [step.subject, `{"seq":${step.seq}}`],
-        isNatsCli: true,
-      };
+      return { goal: 'reset the consumer', subcommand: 'request', operands: [step.subject, `{"seq":${step.seq}}`] };
     case 'deleteKey':
       return {
         goal: `delete the keys of ${step.bucket} that are deleted in its backup`,
-        words: ['kv', 'del', '--force'],
+        subcommand: 'kv del --force',
         operands: [step.bucket, step.key],
-        isNatsCli: true,
       };
     case 'salvage':
       return {

@@ -1,19 +1,17 @@
 import { findCommandNeeds, identifySource, type CommandNeeds, type IdentifiedSource } from '../engine';
-import { quoteShellWord } from '../engine/helpers';
+import { connectionPlaceholder, ShellCommand, type ShellWord } from '../engine/helpers';
 import { commandTable, recipients, type CommandSpec } from './commandTable';
 import { findContext } from './findContext';
 import { connectionFlags, flagVariables, storageFlags } from './flags';
 import { formatFlag, hideSecrets, namesOf, repeatFlags } from './formatFlags';
-import type { NatsCommand } from './formatNatsCommand';
 import { assertUsableSafetyLocation, findBackupLocation, findSafetyLocation } from './locations';
 import type { Invocation } from './readArguments';
 import { unnamedServer } from './resolveConnection';
 
 /** The words of a step's command, and the groups of options that it takes from the invocation. */
-export interface Command extends NatsCommand {
+export interface Command {
   goal: string;
-  /** True if it is a command of the NATS CLI, because the tool has none for the step. */
-  isNatsCli?: true;
+  words: string[];
   /** True if the command needs no server. */
   isOffline?: true;
   /** True if the command rejects the flags of object storage. */
@@ -64,8 +62,8 @@ export async function findScope(invocation: Invocation, signal: AbortSignal | un
   };
 }
 
-/** Returns the line of a command, with the keys, the location and the connection of its scope. */
-export async function formatToolCommand(command: Command, scope: Scope): Promise<string> {
+/** Returns a command with the keys, the location and the connection of its scope. */
+export async function formatToolCommand(command: Command, scope: Scope): Promise<ShellCommand> {
   const { flags } = scope.invocation;
   const words = [
     ...command.words,
@@ -76,10 +74,8 @@ export async function formatToolCommand(command: Command, scope: Scope): Promise
     ...formatLocationFlags(command, scope),
     ...(command.isLocal ? [] : repeatFlags(flags, namesOf(storageFlags))),
   ];
-  const connection = command.isOffline
-    ? formatFlag('context', scope.context).map(quoteShellWord)
-    : await formatConnection(scope);
-  return ['jetstream-backup', ...words.map(quoteShellWord), ...connection].join(' ');
+  const connection = command.isOffline ? formatFlag('context', scope.context) : await formatConnection(scope);
+  return new ShellCommand(['jetstream-backup', ...words, ...connection]);
 }
 
 /** Returns whether a command would otherwise use the recipients of a variable that the invocation has replaced. */
@@ -125,8 +121,8 @@ function formatLocationFlags({ backups }: Command, { invocation, context, locati
   return [...(needsName ? ['--name', name] : []), ...(needsDirectory ? ['--directory', location] : [])];
 }
 
-/** Returns the quoted flags that lead to the same server and account, with placeholders for secrets. */
-async function formatConnection(scope: Scope): Promise<string[]> {
+/** Returns the flags that lead to the same server and account, with placeholders for secrets. */
+async function formatConnection(scope: Scope): Promise<ShellWord[]> {
   const { context, hasConnected } = scope;
   const { flags } = scope.invocation;
   const shown = hideSecrets(flags);
@@ -134,5 +130,5 @@ async function formatConnection(scope: Scope): Promise<string[]> {
   const isServerKnown = context !== undefined || flags.server !== undefined;
   const isComplete =
     isServerKnown && (hasConnected || !(await scope.findCommandNeeds(undefined))?.needsConnectionOptions);
-  return [...words.map(quoteShellWord), ...(isComplete ? [] : ['<CONNECTION OPTIONS>'])];
+  return isComplete ? words : [...words, connectionPlaceholder];
 }

@@ -1,16 +1,19 @@
 import { exitCodes, reportError, toPlainError, type Emit, type PlainError, type RunReport } from '../engine';
-import { escapeInvisible, redact, stringifyRedactedInParts } from '../engine/helpers';
+import { escapeInvisible, redact, ShellCommand, stringifyRedactedInParts } from '../engine/helpers';
 import { ProgressDisplay } from './progressDisplay';
 import type { Invocation } from './readArguments';
 import { wrapText } from './wrapText';
 
+/** A line of output. */
+export type Line = string | ShellCommand;
+
 /** A report together with the result or error that it describes. */
-export type Outcome = RunReport &
+export type Outcome = RunReport<Line> &
   ({ result: object; error?: never } | { error: PlainError; result?: never }) & {
     /** True if the command has written its result to standard output, to which nothing may be added. */
     isPrinted?: true;
     /** Lines that follow the summary, such as the commands to run next or instead. */
-    nextSteps?: string[];
+    nextSteps?: Line[];
     /** Present if `steps` and `nextSteps` already have their command lines. */
     hasCommandLines?: true;
   };
@@ -69,9 +72,9 @@ export async function printOutcome(outcome: Outcome, asJson: boolean): Promise<v
   }
   // On a terminal, the log and the result appear together.
   const isLogVisible = process.stdout.isTTY && process.stderr.isTTY;
-  const details = outcome.details.filter((line) => !isLogVisible || !loggedProblems.has(line));
+  const details = outcome.details.filter((line) => !isLogVisible || !loggedProblems.has(line.toString()));
   // A finding can repeat a warning after the name of its stream.
-  const otherWarnings = warnings.filter((text) => !details.some((line) => line.endsWith(text)));
+  const otherWarnings = warnings.filter((text) => !details.some((line) => line.toString().endsWith(text)));
   const remarks = [...(hasPrintedPlan ? [] : planNotes), ...otherWarnings.map(formatWarning)];
   printLines(process.stdout, [...details, ...remarks, outcome.summary, ...(outcome.nextSteps ?? [])]);
 }
@@ -88,7 +91,7 @@ async function printJson(value: object): Promise<void> {
 }
 
 /** Prints a plan, followed by the notes and warnings so far, so that they are next to the prompt. */
-export function printPlan(output: NodeJS.WriteStream, lines: readonly string[]): void {
+export function printPlan(output: NodeJS.WriteStream, lines: readonly Line[]): void {
   hasPrintedPlan = true;
   printLines(output, [...lines, ...planNotes, ...[...resultWarnings].map(formatWarning)]);
 }
@@ -151,12 +154,13 @@ export function clearProgress(): void {
   progress.clear();
 }
 
-function printLines(output: NodeJS.WriteStream, lines: readonly string[]): void {
+function printLines(output: NodeJS.WriteStream, lines: readonly Line[]): void {
   progress.clear();
-  output.write(lines.map((line) => `${fitLine(output, toTerminalText(line))}\n`).join(''));
+  const toText = (line: Line) => (typeof line === 'string' ? fitLine(output, toTerminalText(line)) : line.toString());
+  output.write(lines.map((line) => `${toText(line)}\n`).join(''));
 }
 
-/** Wraps prose and the last column of a table between words on a terminal. A command stays on one line, to be copied. */
+/** Wraps prose and the last column of a table between words on a terminal. A sentence with a command stays on one line, to be copied. */
 function fitLine({ isTTY, columns }: NodeJS.WriteStream, line: string): string {
   if (!isTTY || line.length <= columns || /(^| )(jetstream-backup|nats) [a-z]/.test(line)) return line;
   const [start = ''] = /^.* {2}/.exec(line) ?? [];
@@ -171,6 +175,10 @@ function fitLine({ isTTY, columns }: NodeJS.WriteStream, line: string): string {
  */
 export function toTerminalText(text: string): string {
   return escapeInvisible(redact(text));
+}
+
+export function indentLine(line: Line, spaces: number): Line {
+  return line instanceof ShellCommand ? line.indented(spaces) : line && ' '.repeat(spaces) + line;
 }
 
 /** Returns the lines of a table with aligned columns. The first row is the heading. */

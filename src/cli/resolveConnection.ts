@@ -10,7 +10,7 @@ import {
   type ConnectionSettings,
   type ContextFile,
 } from '../engine';
-import { joinNames, quoteShellWord } from '../engine/helpers';
+import { joinNames, quoteInSentence } from '../engine/helpers';
 import { commandTable, type CommandSpec } from './commandTable';
 import { describeFieldProblem, findIgnoredCredentials, mergeConnectionFields } from './connectionFields';
 import { findContext, parseContextReference, readContext, type ContextReference } from './findContext';
@@ -53,7 +53,7 @@ export async function describeBackupNames(location: string, requested?: string):
   const owner = names.find((name) => contextFolderName(name) === basename(location));
   const hasOwnSets = owner !== undefined && [...(sets.get(owner) ?? [])].some((set) => dirname(set) === location);
   if (hasOwnSets)
-    return ` ${location} is the folder of one context. Pass its parent: --directory ${quoteShellWord(dirname(location))} --name ${quoteShellWord(owner)}`;
+    return ` ${location} is the folder of one context. Pass its parent: --directory ${quoteInSentence(dirname(location)) ?? '<PARENT>'} --name ${quoteInSentence(owner) ?? '<CONTEXT>'}`;
   const others = names.filter((name) => name !== requested);
   return others.length === 0 ? '' : ` ${location} has backups of: ${others.sort().join(', ')}.`;
 }
@@ -99,7 +99,7 @@ export async function resolveWritableSettings(
   const context = reference?.name;
   const ignoredUrl = describeIgnoredUrl(invocation, context);
   if (ignoredUrl !== undefined) {
-    const advice = `Pass --context ${reference?.path ?? context} to write to the context's server, or --no-context to write to NATS_URL.`;
+    const advice = `Pass --context ${quoteInSentence(reference?.path ?? context ?? '') ?? '<CONTEXT>'} to write to the context's server, or --no-context to write to NATS_URL.`;
     throw new BackupError('invalidOption', `${ignoredUrl} ${advice}`);
   }
   const fields = await readConnectionFields(invocation, reference);
@@ -167,7 +167,10 @@ function reportIgnoredCredentials(invocation: Invocation, { name, path }: Contex
   const advice = `To use the variables, pass --no-context${process.env['NATS_URL'] ? '' : ' and --server'}.`;
   const { rejectsIgnoredCredentials }: CommandSpec = commandTable[command];
   if (rejectsIgnoredCredentials && flags.context === undefined)
-    throw new BackupError('invalidOption', `${problem} ${advice} To use the context, pass --context ${path ?? name}.`);
+    throw new BackupError(
+      'invalidOption',
+      `${problem} ${advice} To use the context, pass --context ${quoteInSentence(path ?? name) ?? '<CONTEXT>'}.`,
+    );
   warnOfResult(invocation, `${problem} ${advice}`);
 }
 

@@ -14,7 +14,7 @@ import {
   type RestoreResult,
 } from '../engine';
 import { countOf, formatAge, groupDigits, isInsideFolder, joinFirstNames, withFinalPeriod } from '../engine/helpers';
-import { formatTable } from './output';
+import { formatTable, type Line } from './output';
 
 const maxRows = 8;
 const maxNames = 3;
@@ -31,7 +31,11 @@ export class RestoreScreen {
    * @param remarks Sentences about the choice of streams and backups.
    * @param steps The lines with the commands that the user can run first or instead.
    */
-  formatPlan(plan: RestorePlan, remarks: readonly string[], steps: readonly string[]): string[] {
+  formatPlan<Step extends Line = never>(
+    plan: RestorePlan,
+    remarks: readonly string[],
+    steps: readonly Step[],
+  ): (string | Step)[] {
     const { rows, notes } = outlinePlan(plan);
     const warnings = [...formatOwnWarnings(notes.filter(({ kind }) => kind === 'other')), ...remarks];
     const isLong = warnings.join('').length > maxInlineWarningLength;

@@ -52,7 +52,15 @@ export {
   joinNames,
   withFinalPeriod,
 } from './util/text/format';
-export { escapeInvisible, escapeMarkdown, quoteShellWord } from './util/text/escape';
+export { escapeInvisible, escapeMarkdown } from './util/text/escape';
+export {
+  buildNatsCommand,
+  connectionPlaceholder,
+  quoteInSentence,
+  ShellCommand,
+  toContextFlags,
+  type ShellWord,
+} from './util/text/shellCommand';
 export { foldCase } from './util/text/foldCase';
 export { isLoopbackAddress } from './util/isLoopbackAddress';
 export { setRemoteMachineName, withOptionNames } from './util/userTerms';

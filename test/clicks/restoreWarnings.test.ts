@@ -42,7 +42,7 @@ describe('Warnings before a restore in the workbench', () => {
     await review.waitFor(/"revoked" is deleted in the backup.*Up to 64.*in other domains/s);
     await vscode.screenshot('restore-lost-deletion');
     await review.row('KV_TOKENS').getByText('Copy Delete Commands').click();
-    const command = 'kv del --force --context shop -- TOKENS revoked';
+    const command = 'kv del --force TOKENS revoked --context shop';
     await eventually(async () => assert.equal(await vscode.readClipboard(), `nats ${command}`));
     await review.choose('ORDERS', 'Skip');
     await review.press('Merge');

@@ -13,7 +13,7 @@ import {
 } from '../../engine';
 import { applyAsOf } from '../applyAsOf';
 import { withCommandLines } from '../formatNextStep';
-import { createEventLogger, toErrorOutcome, type Outcome } from '../output';
+import { createEventLogger, indentLine, toErrorOutcome, type Outcome } from '../output';
 import { usageError, type Invocation } from '../readArguments';
 import { describeBackupNames, resolveBackupName } from '../resolveConnection';
 import { resolveSource } from '../resolveSource';
@@ -115,7 +115,7 @@ function combineOutcomes(accounts: readonly AccountOutcome<unknown>[], task: Acc
     ...assessAccounts(accounts, task),
     details: accounts.flatMap(({ context, outcome }) => [
       `${context}: ${outcome.summary}`,
-      ...outcome.details.map((line) => line && `  ${line}`),
+      ...outcome.details.map((line) => indentLine(line, 2)),
     ]),
     result: {
       accounts: accounts.map(({ context, isSkipped, outcome: { status, summary, details, result, error } }) => {

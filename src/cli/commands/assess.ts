@@ -24,7 +24,7 @@ import { summarizeRisks } from '../brief/summarizeRisks';
 import { findContextArgument } from '../findContext';
 import { hasConnectionFlags } from '../formatFlags';
 import { formatNextSteps, type FormattedStep } from '../formatNextStep';
-import { formatTable, isBrief, type Outcome } from '../output';
+import { formatTable, indentLine, type Line, isBrief, type Outcome } from '../output';
 import { usageError, type Invocation } from '../readArguments';
 import { resolveOtherContext, resolveReadOnlySettings } from '../resolveConnection';
 
@@ -144,7 +144,7 @@ function describeServers({ servers }: RecoveryReport): string[] {
   return offline.length === 0 ? [] : [`Servers that do not respond: ${offline.join(', ')}.`];
 }
 
-function describeSteps(steps: readonly RunbookStep[], commands: readonly FormattedStep[][]): string[] {
+function describeSteps(steps: readonly RunbookStep[], commands: readonly FormattedStep[][]): Line[] {
   const ifGone = steps.some(({ kind, state }) => kind === 'startServers' && state !== 'done')
     ? 'If the servers cannot be restarted:'
     : 'If the servers or their data cannot be recovered:';
@@ -154,15 +154,15 @@ function describeSteps(steps: readonly RunbookStep[], commands: readonly Formatt
     ...(steps[index - 1]?.phase === phase ? [] : ['', headings[phase]]),
     `${number}. ${marks[state]}${text}`,
     ...(why === undefined ? [] : [`   ${why}`]),
-    ...[...labelAlternatives(commands[index] ?? []), ...typed].map((line) => `     ${line}`),
+    ...[...labelAlternatives(commands[index] ?? []), ...typed].map((line) => indentLine(line, 5)),
     ...(index === steps.length - 1 ? [''] : []),
   ]);
 }
 
 /** Puts its goal above each of several commands, so that alternatives do not look like one script. */
-function labelAlternatives(steps: readonly FormattedStep[]): string[] {
+function labelAlternatives(steps: readonly FormattedStep[]): Line[] {
   const hasAlternatives =
     steps.length > 1 &&
     steps.some(({ kind }) => ['acceptLoss', 'dismissConsumers', 'restore', 'repair'].includes(kind));
-  return steps.flatMap(({ goal, command }) => (hasAlternatives ? [`To ${goal}:`, `  ${command}`] : [command]));
+  return steps.flatMap(({ goal, command }) => (hasAlternatives ? [`To ${goal}:`, command.indented(2)] : [command]));
 }

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { BackupError, parseDuration } from '../../engine';
-import { dayMs, formatDuration, parseAddress, parseUserTime, toUtcTime, quoteShellWord } from '../../engine/helpers';
+import { dayMs, formatDuration, parseAddress, parseUserTime, toUtcTime, quoteInSentence } from '../../engine/helpers';
 import { addPlanNote, printLog, warnOfResult } from '../output';
 import type { Invocation } from '../readArguments';
 import { originOf } from '../readVariables';
@@ -31,7 +31,7 @@ export function interpretFlags(invocation: Invocation): Invocation {
     const time = parseUserTime(text);
     if (time === undefined) continue;
     flags[flag] = toUtcTime(time);
-    if (flags[flag] !== text) addPlanNote(`--${flag} ${quoteShellWord(text)} is ${flags[flag]}.`);
+    if (flags[flag] !== text) addPlanNote(`--${flag} ${quoteInSentence(text) ?? text} is ${flags[flag]}.`);
   }
   return { ...invocation, flags };
 }
@@ -66,7 +66,9 @@ function checkLocations(invocation: Invocation): void {
 function warnOfLists(invocation: Invocation): void {
   for (const flag of ['stream', 'exclude', 'exclude-consumer', 'consumer', 'expect-resets'] as const) {
     for (const value of invocation.flags[flag]?.filter((each) => each.includes(',')) ?? []) {
-      const repeated = value.split(',').flatMap((name) => (name === '' ? [] : `--${flag} ${quoteShellWord(name)}`));
+      const repeated = value
+        .split(',')
+        .flatMap((name) => (name === '' ? [] : `--${flag} ${quoteInSentence(name) ?? '<NAME>'}`));
       warnOfResult(invocation, `--${flag} ${value} is one name, not a list. For a list, use ${repeated.join(' ')}`);
     }
   }

@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util';
+import type { Line } from '../output';
 import { commandTable, isCommand, listAcceptedFlags, type CommandName } from '../commandTable';
 import { flags, type FlagName } from '../flags';
 import { translateNatsCommand } from './translateNatsCommand';
@@ -28,7 +29,7 @@ const flagSynonyms = new Map<string, FlagName>([
 ]);
 
 /** Returns the lines that suggest what an invalid command line may have meant. Never throws. */
-export async function suggestCorrection(args: string[]): Promise<string[]> {
+export async function suggestCorrection(args: string[]): Promise<Line[]> {
   const translation = await translateNatsCommand(args);
   if (translation !== undefined) return translation;
   const { tokens, positionals } = parseArgs({ args, options: flags, strict: false, tokens: true });

@@ -1,8 +1,9 @@
 import { readdirSync } from 'node:fs';
+import type { Line } from '../output';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { isSetFolderName } from '../../engine';
-import { joinNames, quoteShellWord } from '../../engine/helpers';
+import { joinNames, ShellCommand } from '../../engine/helpers';
 import { listAcceptedFlags, type CommandName } from '../commandTable';
 import { findContext } from '../findContext';
 import { flags, type FlagValues } from '../flags';
@@ -44,7 +45,7 @@ interface Translation {
 }
 
 /** Returns lines with the equivalent of a command line of the NATS CLI, or undefined if it is not one. Never throws. */
-export async function translateNatsCommand(args: string[]): Promise<string[] | undefined> {
+export async function translateNatsCommand(args: string[]): Promise<Line[] | undefined> {
   const parsed = parseNatsCommand(args[0] === 'nats' ? args.slice(1) : args);
   if (parsed === undefined) return undefined;
   // The location of another tool would be rejected, and can contain a password.
@@ -59,7 +60,7 @@ export async function translateNatsCommand(args: string[]): Promise<string[] | u
   );
   return [
     'The equivalent of this NATS CLI command is:',
-    `  jetstream-backup ${words.map(quoteShellWord).join(' ')}`,
+    new ShellCommand(['jetstream-backup', ...words], 2),
     ...(omitted.length === 0 ? [] : [`There is no equivalent of ${joinNames(omitted.map((name) => `--${name}`))}.`]),
   ];
 }

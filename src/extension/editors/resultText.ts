@@ -1,12 +1,11 @@
 import {
-  buildShellCommand,
   describeFewerMessages,
   describeMissingMessages,
   describeUnprotectedStreams,
   findOriginal,
   type StreamRestoreResult,
 } from '../../engine';
-import { escapeInvisible, groupDigits, mapYielding, quoteShellWord } from '../../engine/helpers';
+import { escapeInvisible, groupDigits, mapYielding, buildNatsCommand, toContextFlags } from '../../engine/helpers';
 import { isUnmatched, type RestoredStream } from '../services/documents/restoredStreams';
 import type { ResultPage } from '../services/documents/resultPages';
 import { countMerged, countOf, describeTime, formatStreamCount, withLocalTimes } from '../ui/format';
@@ -159,12 +158,10 @@ function renderComparison(result: StreamRestoreResult, context: string): PageLin
 }
 
 /** Returns the commands of the NATS CLI that reset a follower's consumers, which may be in another account or domain. */
-function describeConsumerResets({ restoredAs, steps = [] }: StreamRestoreResult, context: string): string[] {
-  // Not translated: a command line.
-  const request = buildShellCommand('nats request', '', context);
+function describeConsumerResets({ restoredAs, steps = [] }: StreamRestoreResult, context: string): PageLine[] {
   const commands = steps.flatMap((step) =>
     step.kind === 'resetConsumer'
-      ? `  ${request} -- ${quoteShellWord(step.subject)} ${quoteShellWord(`{"seq":${step.seq}}`)}`
+      ? buildNatsCommand('request', [step.subject, `{"seq":${step.seq}}`], toContextFlags(context)).indented(2)
       : [],
   );
   return commands.length === 0 ? [] : ['', t('For that reset, delete {0} and run:', restoredAs), ...commands];

@@ -195,7 +195,7 @@ function renderStep(step: RunbookStep): PageLine[] {
     ...(areNamesInText ? [] : [indent(formatNames(open))]),
     ...(done.length === 0 ? [] : [indent(t('Done: {0}', formatNames(done)))]),
     ...(underWay.length === 0 ? [] : [indent(t('In progress: {0}', formatNames(underWay)))]),
-    ...typed.map((line) => styled('code', indent(`    ${line}`))),
+    ...typed.map((command) => command.indented(stepIndent + 4)),
   ];
 }
 

@@ -39,7 +39,7 @@ describe('the options of a suggested command', () => {
     ];
     const listPlaceholders = async () => {
       const formatted = await formatNextSteps(readArguments(['assess', ...options]), steps);
-      return formatted.map(({ command }) => /--\S+ '<.*>'/.exec(command)?.[0] ?? 'none');
+      return formatted.map(({ command }) => /--\S+ '<.*>'/.exec(command.toString())?.[0] ?? 'none');
     };
     await run(0, 'backup', ...options);
     assert.deepEqual(await listPlaceholders(), ['none', 'none', 'none']);

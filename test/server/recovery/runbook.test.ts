@@ -102,7 +102,7 @@ describe(`runbook for a nats-server ${version} cluster`, () => {
     await runCliCommand('nats stream rm SAVED');
     await waitForSteps('startServers n3', 'restore SAVED', 'keepDisks UNSAVED', ...pendingSteps);
     await runRestore(restoreRequest(plainSettings(cluster.url), source, { streams: ['SAVED'] }));
-    await runCliCommand(keepDisks?.typed?.[0]);
+    await runCliCommand(keepDisks?.typed?.[0]?.toString());
     const completedSteps = ['+restore SAVED', '+keepDisks UNSAVED'];
     await waitForSteps('startServers n3', ...completedSteps, 'replaceServer n3', '-removeServer n3', 'compare SAVED');
 

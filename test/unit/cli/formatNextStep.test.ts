@@ -9,7 +9,7 @@ import { skipUnderWine } from '../../support/skipUnderWine';
 describe('the command line of a next step', () => {
   const temp = useTempDir();
   const format = async (step: NextStep, ...args: string[]) =>
-    (await formatNextSteps(readArguments([...args, '--directory', temp()]), [step]))[0]?.command ?? '';
+    (await formatNextSteps(readArguments([...args, '--directory', temp()]), [step]))[0]?.command.toString() ?? '';
   /** Lets a shell split a command line, and the tool parse the words. */
   const parse = (line: string) =>
     readArguments(

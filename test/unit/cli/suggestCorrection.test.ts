@@ -5,7 +5,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 
 describe('suggestCorrection', () => {
   const temp = useTempDir();
-  const suggest = (line: string) => suggestCorrection(line.split(' '));
+  const suggest = async (line: string) => (await suggestCorrection(line.split(' '))).map(String);
   const corrections = {
     bakcup: 'backup',
     snapshots: 'list',
@@ -49,7 +49,9 @@ describe('suggestCorrection', () => {
 
   it('translates the restore of a configuration backup to apply', async () => {
     writeFileSync(temp('stream_ORDERS.json'), '{}');
-    const [, line = ''] = await suggestCorrection(['account', 'restore', temp(), '--update-streams', '--context=p']);
+    const [, line = ''] = (
+      await suggestCorrection(['account', 'restore', temp(), '--update-streams', '--context=p'])
+    ).map(String);
     assert.match(line, /jetstream-backup apply .* --update-streams/);
   });
 });

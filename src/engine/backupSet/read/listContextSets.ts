@@ -4,6 +4,7 @@ import { asOfTimeOf, joinPath, parentOf, traitsOf } from '../../storage/address'
 import { assertNotBrokenLink, realPathOf, toFileProblem } from '../../storage/storedFiles';
 import { inParallel } from '../../util/async/inParallel';
 import { joinNames } from '../../util/text/format';
+import { quoteInSentence } from '../../util/text/shellCommand';
 import { isCommandLine } from '../../util/userTerms';
 import { compareNewestFirst, formatSetFolderName, isSetFolderName } from '../layout/layout';
 import { listFolderIfExists, listSubfolders, resolveFolderLinks, type FolderListing } from '../layout/listFolder';
@@ -105,7 +106,7 @@ export async function findNewestSet(backupFolder: string, context: string): Prom
 async function suggestOtherLocation(backupFolder: string, ownFolder: string): Promise<string> {
   const folders = (await listIfReadable(backupFolder))?.folders ?? [];
   if (folders.some(isSetFolderName))
-    return `It is the folder of a context. Use --directory ${parentOf(backupFolder)} --context ${basename(backupFolder)}.`;
+    return `It is the folder of a context. Use --directory ${quoteInSentence(parentOf(backupFolder)) ?? '<PARENT>'} --context ${quoteInSentence(basename(backupFolder)) ?? '<CONTEXT>'}.`;
   const contexts = (await listSubfolders(backupFolder, folders.slice(0, 100)))
     .filter((child) => 'folders' in child && child.folders.some(isSetFolderName))
     .map(({ path }) => basename(path))

@@ -106,10 +106,10 @@ export function judgeByErrors(errors: readonly string[], others: Judgement['find
  * Status and human-readable text of a result, shared by the command-line tool, tasks and schedules. The text is not yet
  * redacted.
  */
-export interface RunReport {
+export interface RunReport<Line = string> {
   status: RunStatus;
   /** One line for each problem or notable fact. */
-  details: string[];
+  details: Line[];
   summary: string;
   /** The actions that the user can take next, most useful first. */
   steps?: NextStep[];

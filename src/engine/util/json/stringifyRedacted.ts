@@ -1,6 +1,7 @@
 import { isSecretFieldName, redact, redactName } from '../../redact';
 import { isObject } from '../isObject';
 import { ComputedList, type LazyList } from '../lazyList';
+import { ShellCommand } from '../text/shellCommand';
 
 /** Maximum number of a list's items in one part of a text. */
 const itemsPerPart = 256;
@@ -14,7 +15,7 @@ const itemsPerPart = 256;
 export function stringifyRedacted(result: unknown, shortenArray = (list: unknown[]) => list): string {
   return JSON.stringify(result, (_, value: unknown) => {
     if (typeof value === 'string') return redact(value);
-    if (typeof value === 'bigint') return String(value);
+    if (typeof value === 'bigint' || value instanceof ShellCommand) return String(value);
     if (Array.isArray(value)) return shortenArray(value);
     return isObject(value) ? withoutNamedSecrets(value) : value;
   });

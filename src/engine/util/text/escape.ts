@@ -13,10 +13,11 @@ const invisibleCharacters =
  * come from untrusted servers and files, and must not be able to inject a line or imitate another name.
  */
 export function escapeInvisible(text: string): string {
-  return text.replace(
-    invisibleCharacters,
-    (character) => `\\u${(character.codePointAt(0) ?? 0).toString(16).padStart(4, '0')}`,
-  );
+  return replaceInvisible(text, (character) => `\\u${(character.codePointAt(0) ?? 0).toString(16).padStart(4, '0')}`);
+}
+
+export function replaceInvisible(text: string, replace: (character: string) => string): string {
+  return text.replace(invisibleCharacters, replace);
 }
 
 /** Redacts secrets, and escapes the characters that could start formatting, a link, HTML or a table cell. */
@@ -25,9 +26,4 @@ export function escapeMarkdown(text: string): string {
     /[\\`*[\]<>|&~$#@]|(?<![a-z\d])_|_(?![a-z\d])|:(?=\/\/)|(?<=www)\./gi,
     '\\$&',
   );
-}
-
-/** Quotes a word for a POSIX shell, because names come from servers. */
-export function quoteShellWord(word: string): string {
-  return /^[\w./:-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }

@@ -1,4 +1,4 @@
-import { escapeInvisible } from '../../../engine/helpers';
+import { escapeInvisible, ShellCommand } from '../../../engine/helpers';
 import type { StepButton } from '../../ui/stepButtons';
 
 /** The meaning of a line, which determines its color and weight. `error` also marks data loss. */
@@ -29,7 +29,7 @@ interface ButtonLine {
  * One line of a page. Styles and buttons come only from this structure, so no text from a server or a file can imitate
  * them.
  */
-export type PageLine = string | TextLine | ButtonLine;
+export type PageLine = string | TextLine | ButtonLine | ShellCommand;
 
 /** A button and the columns that it covers, including one space of padding on each side. */
 interface PlacedButton extends PageButton {
@@ -76,6 +76,7 @@ export function escapeLine(line: PageLine): PageLine {
  */
 export function layOutLine(line: PageLine, filter = (text: string) => text): ShownLine {
   if (typeof line === 'string') return { text: filter(line) };
+  if (line instanceof ShellCommand) return { text: line.toString(), style: 'code' };
   if ('text' in line) return { ...line, text: filter(line.text) };
   let text = ' '.repeat(line.indent);
   const buttons = line.buttons.map((button, index): PlacedButton => {

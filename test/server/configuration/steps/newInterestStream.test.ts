@@ -149,13 +149,11 @@ describe('a new interest mirror with a filtered consumer, in an account that req
       await tool.plan(0);
       for (let index = 0; index < 1000; index += 1) client.publish(index < 50 ? 'origin.needed' : 'origin.other');
       await eventually(async () => assert.equal((await readState('ORIGIN')).messages, 1000));
-      assert.match(await tool.apply(1), /Create it with limits retention and a max_bytes that holds all of its origin/);
+      assert.match(await tool.apply(1), /Create it with a max_bytes of twice the size of ORIGIN/);
 
-      write({ retention: 'limits', max_bytes: 1e6 });
+      write({ max_bytes: 1e5 });
       await tool.apply(0);
-      await eventually(async () => assert.equal((await readState('M')).messages, 1000));
-      write({ max_bytes: 1e6 });
-      await tool.apply(0, '--confirm', 'M', '--no-backup-first');
+      await eventually(async () => assert.equal((await readState('M')).last_seq, 1000));
       write({});
       await tool.apply(0);
       assert.equal((await requestApi<ConsumerInfo>(client, 'CONSUMER.INFO.M.C')).num_pending, 50);

@@ -59,7 +59,7 @@ describe('the restore result document', () => {
   it("has the command that resets a follower's consumer", async () => {
     const reset = { kind: 'resetConsumer', subject: '$JS.hub.API.CONSUMER.RESET.ORDERS.standby', seq: '21' } as const;
     const lines = await renderLines([createRestoredStream('STANDBY', { steps: [reset] })]);
-    assert.ok(lines.includes(`  nats request --context prod -- '${reset.subject}' '{"seq":21}'`), lines.join('\n'));
+    assert.ok(lines.includes(`  nats request '${reset.subject}' '{"seq":21}' --context prod`), lines.join('\n'));
   });
 
   it('counts the messages that a merge found in neither the backup nor the stream', async () => {

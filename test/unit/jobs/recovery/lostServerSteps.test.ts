@@ -77,10 +77,11 @@ describe('the steps for a lost server', () => {
       const { steps } = await buildRunbook(buildReport({ ...topology, systemContext: 'sys' }, saved('n3-')));
       return steps
         .find(({ kind }) => kind === 'regainMajority')
-        ?.typed?.[0]?.replace('nats server cluster rescue ', '');
+        ?.typed?.[0]?.toString()
+        .replace('nats server cluster rescue ', '');
     };
     assert.equal(await readCommand({ domain: 'hub' }), '--js-domain hub --context sys');
-    assert.equal(await readCommand({ domain: 'a;b' }), '--js-domain <DOMAIN> --context sys');
+    assert.equal(await readCommand({ domain: 'a;b' }), "--js-domain 'a;b' --context sys");
     assert.equal(await readCommand({ systemContextDomain: 'edge' }), '--context <SYSTEM-CONTEXT WITHOUT A DOMAIN>');
   });
 

@@ -173,7 +173,9 @@ function findMirrorObstacle(
     return undefined;
   return (
     'Its account requires max_bytes, so the copies that no consumer needs could evict the others before the consumers exist. ' +
-    'Create it with limits retention and a max_bytes that holds all of its origin. Change its retention in the next apply, and lower max_bytes in a third.'
+    (origin === undefined
+      ? 'Create it with limits retention and a max_bytes that holds all of its origin, and change its retention in the next apply.'
+      : `Create it with a max_bytes of twice the size of ${origin}, and lower that in the next apply.`)
   );
 }
 

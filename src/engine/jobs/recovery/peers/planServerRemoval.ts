@@ -1,4 +1,5 @@
 import { restorableBackupOf } from '../../../catalog/queries/recoveryBackups';
+import { quoteInSentence } from '../../../util/text/shellCommand';
 import { BackupError, isBackupError } from '../../../errors';
 import type { ConnectionSettings } from '../../../model';
 import { serverRules } from '../../../nats/api/serverRules';
@@ -183,7 +184,7 @@ function requireMetaGroup(report: RecoveryReport, peer: string) {
     const cliAdvice =
       domain === undefined
         ? ''
-        : ` Alternatively, remove ${peer} with "nats server cluster peer-remove" and its flag --js-domain ${domain}.`;
+        : ` Alternatively, remove ${peer} with "nats server cluster peer-remove" and its flag --js-domain ${quoteInSentence(domain) ?? '<DOMAIN>'}.`;
     throw createRejection(
       `the system account also reaches ${others.join(', ')}, which could handle the request instead of this cluster. ` +
         `Use a system account that only this cluster has, or stop the other servers.${cliAdvice}`,

@@ -6,7 +6,7 @@ import { describeMirrorAhead, findMirrorAhead, findMirrorToPromote } from '../ri
 import { describeRepairMirror } from '../risks/describeResetBackups';
 import { matchesNoServer } from '../risks/evaluateSpareServer';
 import { hasQuorum, isOffline } from '../risks/peerStates';
-import { buildShellCommand } from './buildShellCommand';
+import { buildNatsCommand, toContextFlags } from '../../../util/text/shellCommand';
 import {
   buildRepairCommands,
   describeAvailable,
@@ -195,7 +195,7 @@ export const keepDisksRule: StepRule = {
       describeSalvagedSets(lookUpStreams(names, streams)),
     typed: names
       .slice(0, maxPerStreamCommands)
-      .map((name) => buildShellCommand('nats stream rm', name, report.context)),
+      .map((name) => buildNatsCommand('stream rm', [name], toContextFlags(report.context))),
   }),
   describeDone: (names) =>
     `${formatNamesOrCount(names)} ${singularOrPlural(names, 'was', 'were')} deleted or ${singularOrPlural(names, 'is', 'are')} available again.`,

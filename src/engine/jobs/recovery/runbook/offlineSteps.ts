@@ -1,7 +1,7 @@
 import { replacementBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { RecoveryReport, VerifiedBackup } from '../../../results/recoveryResults';
 import { clientRestartAdvice } from '../../server/clientRestart';
-import { buildShellCommand } from './buildShellCommand';
+import { buildNatsCommand, toContextFlags } from '../../../util/text/shellCommand';
 import {
   describeBackupTimes,
   describeResetCaveats,
@@ -40,7 +40,7 @@ export function buildOfflineSteps(offline: OfflineState): RunbookStep[] {
     createOpenStep('findServers', 'first', [], {
       text: 'Check whether the servers are down or only unreachable.',
       why: 'Try to connect from another machine, and check the servers directly.',
-      typed: [buildShellCommand('nats server check connection', '', context)],
+      typed: [buildNatsCommand('server check connection', [], toContextFlags(context))],
     }),
     createOpenStep('startServers', 'first', servers, describeStartServersStep(servers, last)),
     ...(streamsWithoutBackup.length === 0

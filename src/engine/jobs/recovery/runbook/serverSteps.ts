@@ -3,7 +3,7 @@ import type { RecoveryReport } from '../../../results/recoveryResults';
 import { reusedNameAdvice } from '../../server/interestAdvice';
 import { isOffline } from '../risks/peerStates';
 import { planCliRemoval } from '../risks/planCliRemoval';
-import { buildShellCommand, withDomainFlag } from './buildShellCommand';
+import { buildNatsCommand, type ShellCommand } from '../../../util/text/shellCommand';
 import { findStreamsAwaitingServerRemoval } from './replicaSteps';
 import { formatNamesOrCount, singularOrPlural, type RunbookState, type RunbookText, type StepRule } from './step';
 
@@ -17,10 +17,15 @@ const listOfflineServers = ({ deadServers: dead, hasMetaQuorum: hasQuorum }: Run
   hasQuorum || dead.length > 0 ? [...dead] : [unknownServersPlaceholder];
 
 /** Builds a command for the system account. The NATS CLI selects the servers by its domain, which no flag can unset. */
-function buildSystemCommand(command: string, report: RecoveryReport, domain: string | undefined): string {
+function buildSystemCommand(command: string, report: RecoveryReport, domain: string | undefined): ShellCommand {
   if (planCliRemoval(report).needsOtherContext)
-    return buildShellCommand(command, '', '', '<SYSTEM-CONTEXT WITHOUT A DOMAIN>');
-  return buildShellCommand(withDomainFlag(command, domain), '', report.systemContext ?? '', '<SYSTEM-CONTEXT>');
+    return buildNatsCommand(command, [], ['--context', { placeholder: 'SYSTEM-CONTEXT WITHOUT A DOMAIN' }]);
+  const context = report.systemContext ?? { placeholder: 'SYSTEM-CONTEXT' };
+  return buildNatsCommand(
+    command,
+    [],
+    [...(domain === undefined ? [] : ['--js-domain', domain]), '--context', context],
+  );
 }
 
 export const startServersRule: StepRule = {
@@ -74,7 +79,7 @@ export const evacuateServerRule: StepRule = {
   describe: (_, { report }) => ({
     text: 'If another server is also about to fail, move its streams to other servers while it is still running.',
     why: 'Run this command as a system account user. Wait until the server has no streams before you stop it.',
-    typed: [buildSystemCommand('nats server cluster evacuate NAME', report, planCliRemoval(report).domain)],
+    typed: [buildSystemCommand('server cluster evacuate NAME', report, planCliRemoval(report).domain)],
   }),
   describeDone: () => '',
 };
@@ -104,7 +109,7 @@ export const regainQuorumRule: StepRule = {
       return {
         text,
         why: `${why} ${rescueAdvice}`,
-        typed: [buildSystemCommand('nats server cluster rescue', report, report.quorumOfMeta?.domain)],
+        typed: [buildSystemCommand('server cluster rescue', report, report.quorumOfMeta?.domain)],
       };
     }
     const restoreTargets = [...streams.values()].flatMap(({ name, lastVerifiedBackup }) => {

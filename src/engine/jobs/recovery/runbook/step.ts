@@ -1,3 +1,4 @@
+import type { ShellCommand } from '../../../util/text/shellCommand';
 import { restorableBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { ServerRules } from '../../../nats/api/serverRules';
 import type {
@@ -96,7 +97,7 @@ export interface RunbookText {
   why?: string;
   commands?: RunbookCommand[];
   /** Command lines to run in a terminal if the extension has no command for the step. */
-  typed?: string[];
+  typed?: ShellCommand[];
 }
 
 export interface RunbookStep extends RunbookText {

@@ -4,7 +4,7 @@ import type { ConnectionSettings } from '../../../model';
 import type { ServerReport } from '../../../nats/cluster/serverReports';
 import { throwIfAborted } from '../../../util/async/abort';
 import { isStreamSelected, matchesPattern, type StreamSelection } from '../../../util/streamSelection';
-import { quoteShellWord } from '../../../util/text/escape';
+import { quoteInSentence } from '../../../util/text/shellCommand';
 import { countOf, joinFirstNames, joinNames } from '../../../util/text/format';
 import type { RunReport } from '../../run/assessment';
 import type { Coverage, UnprotectedAccount } from '../status/backupStatus';
@@ -106,7 +106,10 @@ function describeSilentDomains(domains: readonly string[]): string {
 }
 
 /** Adds the accounts without a backup to the report of a status check. A more urgent status is kept. */
-export function addCoverage<Report extends RunReport>(report: Report, { unprotected, problem }: Coverage): Report {
+export function addCoverage<Report extends RunReport<unknown>>(
+  report: Report,
+  { unprotected, problem }: Coverage,
+): Report {
   const details = [
     ...unprotected.map(describeUnprotected),
     ...(problem === undefined ? [] : [`Could not check whether every account has a backup. ${problem}`]),
@@ -138,6 +141,6 @@ function describeUnprotected(account: UnprotectedAccount): string {
     : 'no backup here';
   return (
     `Account ${formatAccount(account)}${domain ? ` in the domain ${domain}` : ''} has ${countOf(streams, 'stream')}, but ${lack}. ` +
-    `Add a context for it to the backup job, or pass --exclude-account ${quoteShellWord(name)}`
+    `Add a context for it to the backup job, or pass --exclude-account ${quoteInSentence(name) ?? '<NAME>'}`
   );
 }

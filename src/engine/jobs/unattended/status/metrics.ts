@@ -56,7 +56,7 @@ export interface CheckedName {
  *
  * @returns The report, with the reason if the file was not written.
  */
-export async function withJobMetrics<Report extends RunReport>(
+export async function withJobMetrics<Report extends RunReport<unknown>>(
   report: Report,
   path: string,
   jobs: readonly { context: string; job: JobRecord }[],
@@ -82,7 +82,7 @@ export async function withJobMetrics<Report extends RunReport>(
  * @param coverage The result for the cluster's accounts, if they were checked.
  * @returns The report, with the reason if the file was not written.
  */
-export async function withStatusMetrics<Report extends RunReport>(
+export async function withStatusMetrics<Report extends RunReport<unknown>>(
   report: Report,
   path: string,
   names: readonly CheckedName[],
@@ -101,7 +101,7 @@ export async function withStatusMetrics<Report extends RunReport>(
 }
 
 /** Adds to a report that its metrics file was not written. An otherwise successful run becomes incomplete. */
-function addMetricsFailure<Report extends RunReport>(report: Report, error: unknown): Report {
+function addMetricsFailure<Report extends RunReport<unknown>>(report: Report, error: unknown): Report {
   return {
     ...report,
     status: report.status === 'ok' ? 'incomplete' : report.status,
