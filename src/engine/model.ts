@@ -426,6 +426,8 @@ export interface ReplicaInfo {
 /** Raft group of a stream or consumer. Absent on a standalone server. */
 export interface ClusterInfo {
   name: string;
+  /** Name of the Raft group, which a restore chooses again. Absent for a single replica, and on older servers. */
+  group?: string;
   leader?: string;
   /** Replicas other than the leader. */
   replicas: ReplicaInfo[];

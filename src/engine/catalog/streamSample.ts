@@ -278,10 +278,20 @@ export function encodeIncrementSample(
 }
 
 /** Encodes a live stream's state and configuration for storage. */
-export function encodeLiveSample({ config, state, created }: StreamInfo): JsonObject {
-  const { messages, bytes, firstSeq, firstTime, lastSeq, lastTime, subjectCount = 0 } = state;
+export function encodeLiveSample(info: StreamInfo): JsonObject {
+  const { messages, bytes, firstSeq, firstTime, lastSeq, lastTime, subjectCount = 0 } = info.state;
   const range = { first_seq: firstSeq, first_ts: firstTime, last_seq: lastSeq, last_ts: lastTime };
-  return { ...encodeSample(config, { messages, bytes, ...range, num_subjects: subjectCount }), created };
+  const state = { messages, bytes, ...range, num_subjects: subjectCount };
+  return { ...encodeSample(info.config, state), ...encodeCreation(info) };
+}
+
+/** Encodes the fields that distinguish a stream from one that was restored from its backup. */
+export function encodeCreation({ created, cluster }: StreamInfo): JsonObject {
+  return { created, ...(cluster?.group && { raft_group: cluster.group }) };
+}
+
+export function raftGroupOf(sample: StreamSample | undefined): string | undefined {
+  return textOf(sample?.config['raft_group']) || undefined;
 }
 
 export function toLiveSample(info: StreamInfo): StreamSample {

@@ -15,6 +15,8 @@ export class Evidence {
   /** The findings of each stream, keyed by kind and time, because every later set repeats a finding. */
   private readonly findings = new Map<string, Map<string, StreamFinding>>();
   readonly observations = new Map<string, StreamObservation[]>();
+  /** The starts of restores that have found a stream missing, by its name. */
+  private readonly awaited = new Map<string, StreamObservation[]>();
   /** The sets that failed to save a stream although it existed, by stream name. */
   private readonly failures = new Map<string, CatalogSet[]>();
   /** The sets that are not safety backups. */
@@ -31,7 +33,8 @@ export class Evidence {
       evidence.addSet(set);
     }
     const observations = log.observations.filter(({ time }) => time <= until);
-    addToGroups(observations, ({ stream }) => stream, evidence.observations);
+    for (const each of observations)
+      addToGroups([each], ({ stream }) => stream, each.isAwaited ? evidence.awaited : evidence.observations);
     evidence.addRecords({
       findings: log.findings.filter(({ seenAt }) => seenAt <= until),
       acceptances: log.acceptances,
@@ -69,6 +72,8 @@ export class Evidence {
       if (lostSequences !== undefined) steps.push({ kind: 'lossySalvage', time });
     for (const observation of this.observations.get(stream) ?? [])
       steps.push({ kind: 'observation', time: observation.time, observation });
+    for (const { time, target } of this.awaited.get(stream) ?? [])
+      if (target) steps.push({ kind: 'awaited', time, target });
     for (const finding of this.findings.get(stream)?.values() ?? []) {
       steps.push({ kind: 'finding', time: finding.seenAt, finding });
       if (finding.restoredAt !== undefined) steps.push({ kind: 'restoration', time: finding.restoredAt, finding });

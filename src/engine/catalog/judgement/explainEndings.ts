@@ -4,6 +4,7 @@ import { existedSideBySide, hasSameCreationTime } from './compareStates';
 import { mayBeSameDeployment } from './deployment';
 import type { Run } from './replaySteps';
 import type { Ending, StreamReplay } from './streamReplay';
+import { createDeletionTest, type MissingStream } from './survival';
 
 /** The endings that are not losses, among those that no backup has recorded yet. */
 interface Explanations {
@@ -27,8 +28,13 @@ export function explainEndings(replays: readonly StreamReplay[], witnesses: read
     replay.endings.flatMap((ending) => (ending.seenBy === undefined ? [] : { replay, ending, run: ending.seenBy })),
   );
   for (const [started, group] of Map.groupBy(unrecorded, ({ run }) => run.started)) {
-    const isProvablyDeleted = createDeletionTest(witnesses, started);
-    const isBack = group[0] !== undefined && isBackOnEarlierServer(witnesses, group[0].run);
+    const { run: first } = group[0]!;
+    const isProvablyDeleted = createDeletionTest(
+      witnesses.flatMap(({ witness }) => witness ?? []),
+      group.flatMap(({ ending }) => (ending.findings[0].kind === 'lost' ? toMissingStream(ending) : [])),
+      first,
+    );
+    const isBack = isBackOnEarlierServer(witnesses, first);
     const interruptions = listInterruptions(witnesses, started);
     const wasElsewhere = interruptions.some(wasEndedByOtherStream);
     const declared: Ending[] = [];
@@ -38,7 +44,8 @@ export function explainEndings(replays: readonly StreamReplay[], witnesses: read
         existedOnlyDuring(interruptions, ending, replay) &&
         (wasElsewhere || wasOnOtherServer(ending, interruptions, run));
       const isForeign = isStray || (isBack && !wasReadBy(run, ending));
-      if (kind === 'lost' && seenAt === replay.missingSince && (isForeign || isProvablyDeleted(ending)))
+      const isDeleted = !ending.isAwaited && isProvablyDeleted(toMissingStream(ending));
+      if (kind === 'lost' && seenAt === replay.missingSince && (isForeign || isDeleted))
         explanations.deleted.add(ending);
       else if (kind === 'reset' && expectsResets(run, replay.stream)) declared.push(ending);
       else explanations.alarmedRuns.add(started);
@@ -110,20 +117,6 @@ export function expectsResets({ expectResets = [] }: Pick<Run, 'expectResets'>, 
   return isStreamSelected(stream, { streams: expectResets });
 }
 
-/**
- * Returns a test of whether a stream that was missing at a time was deleted. Another stream must have survived from the
- * missing one's last sighting until then. A mirror refills itself, and a file stream outlives a restart that a memory
- * stream does not.
- */
-function createDeletionTest(witnesses: readonly StreamReplay[], missingAt: number): (missing: Ending) => boolean {
-  const survivors = witnesses.flatMap(({ witness }) =>
-    witness?.sample?.isMirror === false && witness.time >= missingAt ? witness : [],
-  );
-  const findEarliest = (list: typeof survivors) => list.reduce((time, { since }) => Math.min(time, since), Infinity);
-  const anySince = findEarliest(survivors);
-  const memorySince = findEarliest(survivors.filter(({ sample }) => sample?.isInMemory));
-  return ({ era, findings: [{ lastSeen }] }) => {
-    const last = era.points.at(-1);
-    return ((last?.sample ?? last?.listedState)?.isInMemory === true ? memorySince : anySince) <= lastSeen;
-  };
+function toMissingStream({ era, findings: [{ lastSeen }] }: Ending): MissingStream {
+  return { point: era.points.at(-1), lastSeen };
 }

@@ -56,6 +56,8 @@ export type StreamObservation = {
   isConfirmed: boolean;
   /** Present if the user accepted the stream's resets in this state. */
   isAccepted?: true;
+  /** Present if the stream was missing, and a restore was about to bring it back. The entry has no other meaning. */
+  isAwaited?: true;
   /** Present if the state is the result of a restore. */
   isRestored?: true;
   /** Present with `isRestored` if the restore has loaded the files that the server had skipped. Their consumers return later. */
@@ -65,6 +67,8 @@ export type StreamObservation = {
    * of its messages is now in the stream, was superseded or had expired. `hasSuperseded` is present if any was superseded.
    */
   merge?: { backup?: JsonObject; hasSuperseded?: true };
+  /** Present if a whole salvaged set was restored or merged: the creation time of the stream whose files it has. */
+  salvagedFrom?: string;
   /** Present if a repair has found a loss in this state that no backup had recorded. The state alone may not show it. */
   loss?: Pick<StreamFinding, 'seenAt' | 'reason'>;
   /** The deployment that was changed. If absent, the observation is about the deployment that was backed up. */
@@ -155,15 +159,30 @@ export function decodeAcceptances(json: JsonObject): ResetAcceptance[] {
 /** Decodes the member `observations`. */
 export function decodeObservations(json: JsonObject): StreamObservation[] {
   return entriesOf(json, 'observations').map(
-    ({ stream, time, sample, isConfirmed, isAccepted, isRestored, isLoaded, merge, loss, target }) => ({
+    ({
+      stream,
+      time,
+      sample,
+      isConfirmed,
+      isAccepted,
+      isAwaited,
+      isRestored,
+      isLoaded,
+      merge,
+      salvagedFrom,
+      loss,
+      target,
+    }) => ({
       stream: textOf(stream),
       time: numberOf(time),
       ...(sample !== undefined && { sample: objectOf(sample) }),
       isConfirmed: isConfirmed === true,
       ...(isAccepted === true && { isAccepted }),
+      ...(isAwaited === true && { isAwaited }),
       ...(isRestored === true && { isRestored }),
       ...(isLoaded === true && { isLoaded }),
       ...(merge !== undefined && { merge: decodeMerge(objectOf(merge)) }),
+      ...(typeof salvagedFrom === 'string' && { salvagedFrom }),
       ...(loss !== undefined && { loss: decodeLoss(objectOf(loss)) }),
       ...(target !== undefined && { target: decodeDeployment(target) }),
     }),

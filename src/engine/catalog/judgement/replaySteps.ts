@@ -28,12 +28,14 @@ export interface Sighting extends Omit<TimedState, 'sample'> {
 export type Step =
   | (Sighting & { kind: 'sighting'; run: Run; point?: RestorePoint })
   | { kind: 'absence'; time: number; run: Run }
+  | { kind: 'awaited'; time: number; target: Deployment }
   | { kind: 'lossySalvage'; time: number }
   | { kind: 'observation'; time: number; observation: StreamObservation }
   | { kind: 'finding' | 'restoration'; time: number; finding: StreamFinding };
 
 /** At the same time, a recorded reset precedes the state that revealed it. */
 const stepOrder: Readonly<Record<Step['kind'], number>> = {
+  awaited: 0,
   finding: 0,
   restoration: 1,
   sighting: 2,
@@ -45,4 +47,9 @@ const stepOrder: Readonly<Record<Step['kind'], number>> = {
 /** Returns the steps in the order in which they are replayed. */
 export function sortSteps(steps: readonly Step[]): Step[] {
   return steps.toSorted((a, b) => a.time - b.time || stepOrder[a.kind] - stepOrder[b.kind]);
+}
+
+/** Returns whether release 0.2.0 or an earlier one recorded a state, so that the rules of that release apply to it. */
+export function isLegacy({ deployment }: Run): boolean {
+  return deployment === undefined;
 }

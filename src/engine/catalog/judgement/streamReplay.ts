@@ -19,11 +19,12 @@ import { hasOtherOwner, isSameDeployment, mayBeSameDeployment, mayBeSameServer, 
 import { findExpectedMessage } from './findExpectedMessage';
 import { findLegacyLoss } from './findLegacyLoss';
 import { hasUnreadMessage } from './lastMessage';
-import { isStrayPoint } from './partialLosses';
 import { PartialLossTracker } from './partialLossTracker';
 import type { StreamFinding, StreamObservation, StreamVerdict } from './records';
 import { findReportedLoss, findUntiedLoss, hasRepairedQueue, isRepair, toPartialLoss } from './repairLosses';
-import { sortSteps, type Run, type Step } from './replaySteps';
+import { isLegacy, sortSteps, type Run, type Step } from './replaySteps';
+import { hasReturned, isEmptyStreamBack, isSalvageOf } from './returnedStreams';
+import { isOriginal, type Witness } from './survival';
 
 /** An unbroken run of a stream's restore points between two resets. A restore of the lost messages resumes it. */
 interface Era {
@@ -45,6 +46,8 @@ export interface Ending {
   /** The restore point that revealed the reset, if there is one. */
   after?: RestorePoint;
   restoredAt?: number;
+  /** Whether a restore has set out to bring the missing stream back, so that it was not deleted on purpose. */
+  isAwaited?: boolean;
 }
 
 interface ReplayRules {
@@ -67,8 +70,7 @@ export class StreamReplay {
   missingSince: number | undefined;
   /** Whether the last change of the stream was a deletion that the user confirmed. */
   isDeletionConfirmed = false;
-  /** The last state that a run saw, and the time since which the stream has provably survived. */
-  witness: { sample: StreamSample | undefined; time: number; since: number } | undefined;
+  witness: Witness | undefined;
   private readonly tracker: PartialLossTracker;
   /** The last restore point between a reset and the merge that repaired it, until a backup has its messages again. */
   private merged: DataRestorePoint | undefined;
@@ -79,6 +81,8 @@ export class StreamReplay {
   deployment: Deployment | undefined;
   /** Observations of other deployments, about which the next run decides. */
   private pending: StreamObservation[] = [];
+  /** The targets of the restores that have found the stream missing since the last run, and have not finished. */
+  private awaitedAt: Deployment[] = [];
   /** Time of the last restore or merge in the deployment that is backed up. */
   private repairedAt = -Infinity;
   /** The target of a repair that has recorded a loss since the last run, and has not finished. */
@@ -94,6 +98,7 @@ export class StreamReplay {
       if (step.kind === 'sighting') this.applySighting(step);
       else if (step.kind === 'absence') this.applyAbsence(step.run);
       else if (step.kind === 'observation') this.applyOrDefer(step.observation);
+      else if (step.kind === 'awaited') this.awaitedAt.push(step.target);
       else if (step.kind === 'lossySalvage') this.tracker.addSalvage(step.time);
       else if (step.kind === 'finding') this.applyFinding(step.finding);
       else this.applyRestoration(step.finding, step.time);
@@ -136,11 +141,12 @@ export class StreamReplay {
       const doubt = state && untiedLoss && toPartialLoss(untiedLoss, this.current.points, state);
       if (doubt !== undefined) this.tracker.add(doubt);
       const ending = this.endings.at(-1);
-      if (this.missingSince !== undefined && ending?.findings[0].kind === 'lost' && this.hasReturned(ending, state))
-        this.resume(ending, time);
+      const isLost = this.missingSince !== undefined && ending?.findings[0].kind === 'lost';
+      if (isLost && hasReturned(ending.era, ending.findings[0], state)) this.resume(ending, time);
       if (state !== undefined && !isLegacy(run) && this.current.isWrittenOff !== true)
         this.tracker.compareContent(state, point);
     }
+    if (this.takeAwaited(run.deployment)) this.witness = undefined;
     this.markPresent(time);
     this.deployment = run.deployment;
     this.unfinishedRepair = undefined;
@@ -154,7 +160,7 @@ export class StreamReplay {
       const existsSince = Date.parse(sample?.created ?? '') > run.started ? time : run.started;
       const since =
         point?.verdict?.survivedSince ??
-        (witness && sample && hasSurvived(witness, sample) ? witness.since : existsSince);
+        (witness && sample && isOriginal(witness, sample) ? witness.since : existsSince);
       this.witness = { sample, time, since };
     }
     if (point === undefined) return;
@@ -167,30 +173,29 @@ export class StreamReplay {
     for (const ending of this.endings) if (ending.findings[0].seenAt === time) ending.after = point;
   }
 
-  /** Returns whether a lost stream is back as it was. One that had no message to lose is back as soon as it exists. */
-  private hasReturned({ era: { points, hadMessages }, findings }: Ending, state: TimedState | undefined): boolean {
-    if (!hadMessages) return true;
-    const last = points.findLast(isDataRestorePoint);
-    if (last === undefined || state === undefined) return false;
-    const hadNothingLeft = isEmptyCache(last.sample) || isExpiredCache(last.sample, state.sample, findings[0].seenAt);
-    if (!last.consumers && hadNothingLeft) return true;
-    return hasSurvived(last, state.sample) && findLoss(this.stream, last.sample, state) === undefined;
-  }
-
   private applyAbsence(run: Run): void {
     this.decidePending(run, undefined, undefined);
     this.deployment = run.deployment;
     this.unfinishedRepair = undefined;
+    const isAwaited = this.takeAwaited(run.deployment);
     if (this.missingSince !== undefined) return;
     const isIntended = this.isDeletionConfirmed || this.current.isWrittenOff === true;
     // Release 0.2.0 counts every missing stream as deleted. Otherwise `explainEndings` looks for proof.
     if (!isLegacy(run) && !isIntended && !this.isJudged(run, this.lastSeen))
-      this.end(this.createFinding('lost', this.lastSeen, run.started, missingReason), run);
+      this.end(this.createFinding('lost', this.lastSeen, run.started, missingReason), run, isAwaited);
     this.missingSince = run.started;
+  }
+
+  /** Returns whether an unfinished restore has found the stream missing in a deployment, and forgets that restore. */
+  private takeAwaited(deployment: Deployment | undefined): boolean {
+    const { length } = this.awaitedAt;
+    this.awaitedAt = this.awaitedAt.filter((target) => !mayBeSameDeployment(target, deployment));
+    return this.awaitedAt.length < length;
   }
 
   private applyOrDefer(observation: StreamObservation): void {
     const { target, time, isRestored } = observation;
+    if (isRepair(observation)) this.takeAwaited(target);
     const isElsewhere = target !== undefined && !isSameDeployment(target, this.deployment);
     const continuesRepair = isElsewhere && mayBeSameServer(target, this.unfinishedRepair);
     // No open reset protects the backups of a written-off stream. If the restored stream were lost before the next run,
@@ -207,7 +212,7 @@ export class StreamReplay {
     const { time, sample: stored, isConfirmed, isAccepted, isRestored, merge, loss, target } = observation;
     const state = { sample: decodeSample(stored ?? {}), time };
     const before = this.current;
-    if (merge !== undefined) this.applyMerge(isJudged ? {} : merge, state);
+    if (merge !== undefined) this.applyMerge(isJudged ? {} : merge, state, observation.salvagedFrom);
     else if (!isJudged) {
       const isMissing = stored === undefined;
       const run = { started: time, deployment: target, expectResets: isMissing ? [] : this.expectResets };
@@ -238,7 +243,7 @@ export class StreamReplay {
    * Closes the losses whose last good state a merged backup covers. The result of a merge does not show that, because it has
    * newer messages, and the entries of a bucket get new times.
    */
-  private applyMerge(merge: NonNullable<StreamObservation['merge']>, result: TimedState): void {
+  private applyMerge(merge: NonNullable<StreamObservation['merge']>, result: TimedState, salvagedFrom?: string): void {
     const { stream, tracker } = this;
     const { time } = result;
     const backup = merge.backup && decodeSample(merge.backup);
@@ -247,10 +252,8 @@ export class StreamReplay {
       const { era, restoredAt } = ending;
       const original = this.findLastGoodPoint(era)?.sample;
       if (restoredAt !== undefined || original === undefined || backup === undefined) return restoredAt === time;
-      const afterLoss = [...this.listPointsAfter(ending), ...(this.tip ? [this.tip] : [])];
-      const continues =
-        endsLike(original, backup) ||
-        (hasMessageOf(original, backup) && !hasGrownPastLoss(stream, original, afterLoss));
+      const isSameStream = hasMessageOf(original, backup) || isSalvageOf(original, salvagedFrom);
+      const continues = endsLike(original, backup) || (isSameStream && !this.hasGrownPast(ending, original));
       return continues && findLoss(stream, original, { sample: backup, time }) === undefined;
     });
     const last = this.findLastDataPoint()?.sample;
@@ -264,6 +267,10 @@ export class StreamReplay {
     const point = this.findLastDataPoint();
     this.merged = tracker.lastPoint === point ? undefined : tracker.lastPoint;
     tracker.startFrom(point, result);
+  }
+
+  private hasGrownPast(ending: Ending, original: StreamSample): boolean {
+    return hasGrownPastLoss(this.stream, original, [...this.listPointsAfter(ending), ...(this.tip ? [this.tip] : [])]);
   }
 
   /** Updates the content that the next backup is expected to have. */
@@ -375,14 +382,18 @@ export class StreamReplay {
       const hasExpired = !change.isMissing && !isLegacy(run) && isExpiredCache(tip.sample, sample, time);
       const reason = change.isMissing ? missingReason : loss.reason;
       // A stream that continues the state from before a reset has been repaired, whatever it had in between.
-      if ((restored !== undefined || this.isEmptyStreamBack(state, run)) && !isLegacy(run))
+      if ((restored !== undefined || isEmptyStreamBack(this.current.points, tip, state, run)) && !isLegacy(run))
         this.tracker.addInterim(point, time);
       else if (hasExpired)
         this.tracker.add({ lastSeen: point?.time ?? tip.time, seenAt: time, reason: expiredReason, isEstimate: true });
       else if (loss.kind === 'partialLoss')
         this.tracker.add({ lastSeen: point?.time ?? tip.time, seenAt: time, reason });
       else if (this.current.hadMessages || tip.sample.messages > 0)
-        this.end(this.createFinding(change.isMissing && change.loss ? 'lost' : 'reset', tip.time, time, reason), run);
+        this.end(
+          this.createFinding(change.isMissing && change.loss ? 'lost' : 'reset', tip.time, time, reason),
+          run,
+          change.loss !== undefined,
+        );
     } else if (point !== undefined && (hasUnreadMessage(sample) || sample.needsPrecaution)) {
       const doubt = { lastSeen: point.time, seenAt: time, reason: unreadReason, isEstimate: true } as const;
       this.tracker.add(hasUnreadMessage(sample) ? doubt : { ...doubt, isPrecaution: true });
@@ -395,13 +406,14 @@ export class StreamReplay {
     ending: Ending,
     state: TimedState,
     find: typeof findLoss,
-    { isRestored, isLoaded }: Change,
+    { isRestored, isLoaded, salvagedFrom }: Change,
   ): boolean {
     const original = ending.restoredAt === undefined ? this.findLastGoodPoint(ending.era)?.sample : undefined;
     if (original === undefined || find(this.stream, original, state)?.kind === 'reset') return false;
     const { sample } = state;
     const previous = this.tip?.sample;
     if (isRestored && this.isRestoredBy(ending, sample)) return true;
+    if (isRestored && isSalvageOf(original, salvagedFrom) && !this.hasGrownPast(ending, original)) return true;
     // Loaded files can lack all messages of the backup. They are those of the missing stream, unless they were written later.
     const { kind, seenAt } = ending.findings[0];
     const isMissing = kind === 'lost' && this.missingSince !== undefined && ending === this.endings.at(-1);
@@ -411,14 +423,6 @@ export class StreamReplay {
       return !this.current.hadMessages || !this.rules.isAccepted(ending);
     if (previous !== undefined && hasUndoneRewind(original, sample, previous)) return true;
     return [this.findRemnant(ending, original), previous].every((each) => hasRegainedMessages(original, sample, each));
-  }
-
-  /** Returns whether an empty stream is back after a stray backup. Without proof of that, its disk may have been rolled back. */
-  private isEmptyStreamBack(state: TimedState, { deployment }: Run): boolean {
-    const points = this.current.points.filter(isDataRestorePoint);
-    const original = points.findLast(({ sample }) => isSameStreamAgain(sample, this.tip?.sample, state.sample));
-    if (original?.sample.messages !== 0 || findLoss(this.stream, original.sample, state) !== undefined) return false;
-    return points.some((point) => point.time > original.time && isStrayPoint(point, points, deployment, state.sample));
   }
 
   /** Returns the first backed-up state after a reset that still had some of the earlier messages. */
@@ -449,9 +453,9 @@ export class StreamReplay {
   }
 
   /** A recorded reset is kept even without restore points, because a copy of the location may have some. */
-  private end(finding: StreamFinding, seenBy: Run | undefined): void {
+  private end(finding: StreamFinding, seenBy: Run | undefined, isAwaited = false): void {
     if (seenBy === undefined || this.current.points.length > 0)
-      this.endings.push({ era: this.current, findings: [finding], seenBy });
+      this.endings.push({ era: this.current, findings: [finding], seenBy, isAwaited });
     this.current = { points: [], hadMessages: false };
     this.currentSince = finding.seenAt;
     if (seenBy !== undefined) this.tracker.addInterim(this.merged, finding.seenAt);
@@ -488,11 +492,6 @@ export class StreamReplay {
 
 /** How a state came about, if this product changed the stream. */
 type Change = Partial<StreamObservation> & { isMissing?: boolean };
-
-/** Returns whether release 0.2.0 or an earlier one recorded a state, so that the rules of that release apply to it. */
-function isLegacy({ deployment }: Run): boolean {
-  return deployment === undefined;
-}
 
 const expiredReason = 'this memory stream started again, but its backed-up messages had expired anyway';
 const unreadReason = 'it could not be checked for a rewind';

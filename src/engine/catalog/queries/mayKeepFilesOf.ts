@@ -13,8 +13,14 @@ interface RestoredServer {
 /**
  * Returns whether a server may still have the files of a backup's missing stream, which a restore would overwrite. It does not
  * if the backup is from another server, was taken for the deletion of that stream, or is newer than the server's last start.
+ *
+ * @param assumesSameServer Whether a server without a name counts as the backup's without further evidence.
  */
-export function mayKeepFilesOf(manifest: Manifest | undefined, server: RestoredServer, isRepair: boolean): boolean {
+export function mayKeepFilesOf(
+  manifest: Manifest | undefined,
+  server: RestoredServer,
+  assumesSameServer: boolean,
+): boolean {
   const { deployment: live, isHandledLocally, streams } = server;
   if (manifest?.safety === 'delete') return false;
   if (manifest?.verdict === undefined) return true;
@@ -25,7 +31,7 @@ export function mayKeepFilesOf(manifest: Manifest | undefined, server: RestoredS
   if (![origin, live].every(({ name, serverId }) => name === serverId)) return false;
   const creationTimes = new Map(streams.map(({ config, created }) => [config.name, Date.parse(created)]));
   return (
-    isRepair ||
+    assumesSameServer ||
     manifest.streams.some(
       ({ name, sample = {} }) => creationTimes.get(name) === Date.parse(decodeSample(sample).created ?? ''),
     )

@@ -3,7 +3,7 @@ import { buildConsumerPositionsField } from '../../backupSet/manifest/savedConsu
 import type { ManifestContent } from '../../backupSet/write/writeSet';
 import type { RunVerdicts } from '../../catalog/judgement/judgeRun';
 import type { StreamVerdict } from '../../catalog/judgement/records';
-import { encodeLiveSample } from '../../catalog/streamSample';
+import { encodeCreation, encodeLiveSample } from '../../catalog/streamSample';
 import type { PlainError } from '../../errors';
 import type { ArchiveSummary, ConsumerInfo, ConsumerSnapshot, JsonObject, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
@@ -45,7 +45,7 @@ export function storedSampleOf(
   shortLeader: ShortLeader | undefined,
 ): JsonObject {
   if (archiveSample === undefined) return encodeLiveSample(info);
-  return { ...archiveSample, created: info.created, ...(shortLeader && { short_leader: true }) };
+  return { ...archiveSample, ...encodeCreation(info), ...(shortLeader && { short_leader: true }) };
 }
 
 /** Builds the manifest of a run. It contains no credentials. */

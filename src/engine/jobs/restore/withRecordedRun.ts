@@ -1,3 +1,4 @@
+import type { StreamObservation } from '../../catalog/judgement/records';
 import { removeUnrecordedRuns } from '../journal/findOperations';
 import { markInEarlierRuns, RecordedRun } from '../journal/recordedRun';
 import { recordStreamChanges } from '../safety/createSafetyBackup';
@@ -18,13 +19,18 @@ export async function withRecordedRun<T>(
   // Applications can hide a loss by passing the reused sequences.
   const repaired = new Set([...changed, ...plan.streams.filter(needsOwnOperation)].map(({ name }) => name));
   const isRepaired = ({ stream }: { stream: string }) => repaired.has(stream);
-  if (losses !== undefined)
-    await recordStreamChanges(
-      request,
-      plan,
-      losses.observations.filter(isRepaired),
-      losses.findings.filter(isRepaired),
-    );
+  const { observations = [], findings = [] } = losses ?? {};
+  // The streams that an interrupted run has restored would make the others look deleted on purpose.
+  const time = Date.now();
+  const awaited = changed
+    .filter(({ action, renamedFrom }) => action === 'restore' && renamedFrom === undefined && !request.followsDeletion)
+    .map(({ name: stream }): StreamObservation => ({ stream, time, isConfirmed: false, isAwaited: true }));
+  await recordStreamChanges(
+    request,
+    plan,
+    [...observations.filter(isRepaired), ...awaited],
+    findings.filter(isRepaired),
+  );
   await removeUnrecordedRuns(safetyFolder);
   await markInEarlierRuns(
     safetyFolder,

@@ -149,6 +149,7 @@ export function toClusterInfo(value: JsonValue | undefined): ClusterInfo | undef
   const name = textOf(cluster['name']);
   if (name === '') return undefined;
   const leader = textOf(cluster['leader']);
+  const group = textOf(cluster['raft_group']);
   const replicas = listOf(cluster['replicas']).map((each) => toReplica(objectOf(each)));
   const status = textOf(objectOf(objectOf(cluster['desired'])['status'])['description']);
   // A change has no status until its leader has taken it up.
@@ -158,6 +159,7 @@ export function toClusterInfo(value: JsonValue | undefined): ClusterInfo | undef
     name,
     replicas,
     ...(leader && { leader }),
+    ...(group && { group }),
     ...(change && { change }),
     ...(targets.length > 0 && { targets }),
   };

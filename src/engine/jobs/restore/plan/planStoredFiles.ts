@@ -39,12 +39,13 @@ export async function planStoredFiles(
     isHandledLocally: api.isHandledLocally,
     streams: listing.streams,
   };
-  const mayKeepFiles = mayKeepFilesOf(manifest, server, isRepair);
+  const mayKeepFiles = { v1: mayKeepFilesOf(manifest, server, true), v2: mayKeepFilesOf(manifest, server, isRepair) };
   const sourcing = api.rules.identifiesSourcesByCreationTime ? listing.streams : [];
   return await inParallel(streams, maxConcurrentLoads, async (planned) => {
     const { name, action, renamedFrom, upload, discardsUpload } = planned;
     if (action !== 'restore' || upload === undefined || discardsUpload) return planned;
-    const mayHaveFiles = mayKeepFiles && renamedFrom === undefined && upload.config.storage !== 'memory';
+    const format = api.rules.readsArchiveV2 ? upload.summary.format : 'v1';
+    const mayHaveFiles = mayKeepFiles[format] && renamedFrom === undefined && upload.config.storage !== 'memory';
     if (!mayHaveFiles && !listing.emptyLoads?.includes(name)) return planned;
     const obstacle =
       account.limits.maxBytesRequired && !api.rules.discardNewKeepsLoadedFiles
