@@ -77,26 +77,36 @@ export function findSafetyLocation(invocation: Invocation, source?: IdentifiedSo
 /**
  * Checks that a safety copy can be kept in `location`.
  *
- * @param isCreatedByDefault Whether the default directory may be created for it.
  * @throws BackupError `invalidOption`
  */
-export async function assertUsableSafetyLocation(
+export async function assertUsableSafetyLocation(...args: Parameters<typeof findSafetyLocationProblem>): Promise<void> {
+  const problem = await findSafetyLocationProblem(...args);
+  if (problem !== undefined)
+    throw new BackupError(
+      'invalidOption',
+      `Nothing was changed. The current state must be saved first, but ${problem}`,
+    );
+}
+
+/**
+ * Returns a clause with the reason why no safety copy can be kept in `location`, followed by a sentence of advice.
+ *
+ * @param isCreatedByDefault Whether the default directory may be created for it.
+ */
+export async function findSafetyLocationProblem(
   { flags, variables, directory, source = directory }: Invocation,
   { location, context }: { location: string; context: string },
   isCreatedByDefault: boolean,
-): Promise<void> {
+): Promise<string | undefined> {
   const isDirectoryChosen = (flags.directory ?? variables.directory) !== undefined && traitsOf(directory).isOnDisk;
   const isChosen = flags['safety-directory'] !== undefined || isDirectoryChosen || existsSync(location);
   const isWritable =
     (await canWriteToFolder(location)) && (await canWriteToFolder(join(location, contextFolderName(context))));
-  if (isWritable && (isChosen || isCreatedByDefault)) return;
+  if (isWritable && (isChosen || isCreatedByDefault)) return undefined;
   const problem = isWritable ? 'no local backup location is known' : `${location} is not writable`;
   const needsOwnFolder = !isWritable || [directory, source].some((path) => !traitsOf(path).isOnDisk);
   const advice = `Specify a writable, persistent folder with ${needsOwnFolder ? '--safety-directory' : '--directory'}.`;
-  throw new BackupError(
-    'invalidOption',
-    `Nothing was changed. The current state must be saved first, but ${problem}. ${advice}`,
-  );
+  return `${problem}. ${advice}`;
 }
 
 /**

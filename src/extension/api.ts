@@ -212,8 +212,7 @@ export interface RestoreStreamOptions extends Cancellable, BackingUpFirst, Savin
    *
    * `replace` creates and verifies a safety backup, deletes the stream, and restores it from the source. If the restore
    * fails, the original stream is rolled back. The result's `replaced` reports each step. Requires `confirm`. If the
-   * stream has no leader, the restore waits for one. If the cluster then reports all of the stream's servers offline
-   * (10118), the stream is replaced without a safety backup; otherwise see `assumeLost`.
+   * stream has no leader, the restore waits for one. If it gets none, see `assumeLost`.
    *
    * `replace-empty` replaces a stream that has never held a message, without a safety backup, and fails if it changes
    * first. Any other existing stream fails with `streamNotEmpty`. Requires `confirm` only for a stream that cannot be
@@ -233,8 +232,8 @@ export interface RestoreStreamOptions extends Cancellable, BackingUpFirst, Savin
    */
   nextSequence?: string;
   /**
-   * Names of streams that `replace` may delete without a safety backup, even though the cluster does not report them as
-   * lost. This applies to streams that do not reply or have no quorum. Requires `confirm` too. A stream that its server
+   * Names of streams that `replace` may delete without a safety backup. This applies to streams whose servers are
+   * offline, that do not reply or that have no quorum. Requires `confirm` too. A stream that its server
    * keeps offline is never replaced.
    */
   assumeLost?: string | string[];

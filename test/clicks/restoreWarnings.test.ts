@@ -93,7 +93,7 @@ describe('Warnings before a restore in the workbench', () => {
       'Replace without a backup',
       /This deletes JOBS on the server\. No backup will be taken/,
     );
-    await vscode.waitForDialog(/The cluster of shop does not report JOBS as lost/);
+    await vscode.waitForDialog(/Delete JOBS in shop without a backup/);
     await vscode.screenshot('restore-assume-lost');
     await vscode.answerDialog('Cancel');
     assert.deepEqual(await withClient(url, (_, jsm) => jsm.streams.names().next()), ['JOBS']);

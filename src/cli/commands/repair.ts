@@ -10,6 +10,7 @@ import {
 } from '../../engine';
 import { countOf } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
+import { assertCanSaveOriginals, describeNextObstacle } from '../assertCanSaveOriginals';
 import { describeNextSteps } from '../formatNextStep';
 import { readVersion } from '../installation';
 import { findSafetyLocation, readBackups } from '../locations';
@@ -17,7 +18,6 @@ import { isBrief, type Outcome } from '../output';
 import { usageError, type Invocation } from '../readArguments';
 import { readOverrides } from '../readOverrides';
 import { resolveWritableSettings } from '../resolveConnection';
-import { assertCanSaveOriginals } from './runRestorePlan';
 import { RestoreScreen } from '../restoreScreen';
 
 export async function runRepair(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
@@ -39,7 +39,7 @@ export async function runRepair(invocation: Invocation, ctx: OperationContext): 
     alternatives = [],
   }: RepairProposal): Promise<void> => {
     if (restorePlan) {
-      await assertCanSaveOriginals(invocation, safetyFolder, restorePlan);
+      await assertCanSaveOriginals(invocation, request, restorePlan, ctx);
       await assertRestoreStaysEncrypted(request, restorePlan, ctx);
     }
     const { context } = request.settings;
@@ -82,6 +82,15 @@ export async function runRepair(invocation: Invocation, ctx: OperationContext): 
   };
   const result = await repair(request, ctx);
   const assessment = assessRepair(request.settings.context, result);
-  if (screen && hasApproved) return { ...assessment, ...screen.formatResult(assessment.findings, result), result };
-  return { ...assessment, details: assessment.details.filter((line) => !shown.has(line)), result };
+  const swapped = new Set(result.plan.flatMap(({ name, action }) => (action === 'restore' ? [] : name)));
+  const obstacles = await describeNextObstacle(
+    invocation,
+    { location: safetyFolder, context: request.settings.context },
+    result.streams.filter(({ name }) => swapped.has(name)),
+  );
+  const report =
+    screen && hasApproved
+      ? screen.formatResult(assessment.findings, result)
+      : { details: assessment.details.filter((line) => !shown.has(line)) };
+  return { ...assessment, ...report, details: [...report.details, ...obstacles], result };
 }

@@ -22,9 +22,9 @@ import {
 } from '../../engine';
 import { countOf } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
+import { assertCanSaveOriginals, describeNextObstacle } from '../assertCanSaveOriginals';
 import { describeNextSteps } from '../formatNextStep';
 import { readVersion } from '../installation';
-import { assertUsableSafetyLocation } from '../locations';
 import type { Invocation } from '../readArguments';
 import { isBrief } from '../output';
 import { RestoreScreen } from '../restoreScreen';
@@ -56,14 +56,17 @@ export async function runRestorePlan(
   if (configuration) lines.push(...describeSafetyBackups(configuration, request.backUpFirst !== false));
   const changed = listChangedStreams(plan);
   const summarizedPlan = plan.streams.map(summarizePlannedStream);
-  await assertCanSaveOriginals(invocation, request.safetyFolder, plan);
+  await assertCanSaveOriginals(invocation, request, plan, ctx);
+  const isSwap = request.existing === 'replace' || request.existing === 'merge';
+  const target = { location: request.safetyFolder, context: plan.context };
+  const obstacles = await describeNextObstacle(invocation, target, isSwap ? plan.streams : []);
   // The table has no place for the fields that an update changes.
   const screen = isBrief(invocation) && changed.length > 0 && !configuration ? new RestoreScreen('Restore') : undefined;
   if (flags['dry-run']) {
     const summary = `Dry run: ${countOf(changed.length, 'stream')} of ${plan.streams.length} would be restored. Nothing was changed.`;
     return {
       status,
-      details: screen?.formatPlan(plan, [...notes, ...gaps], []) ?? lines,
+      details: [...(screen?.formatPlan(plan, [...notes, ...gaps], []) ?? lines), ...obstacles],
       steps: [...advice, ...steps],
       summary,
       result: { plan: summarizedPlan, streams: [], seconds: 0 },
@@ -105,6 +108,7 @@ export async function runRestorePlan(
       ? [...notes, ...plan.streams.flatMap(({ unfinished = [] }) => unfinished)]
       : []),
     ...report.details,
+    ...obstacles,
     ...(result.streams.some(({ expired }) => expired !== undefined) ? [expiryHint] : []),
     ...(hasExistingStreams ? [existingStreamHint] : []),
     ...(mayHaveEmptyStreams ? [emptyStreamHint] : []),
@@ -179,26 +183,6 @@ function listMergedNames({ streams }: RestorePlan): string[] {
 
 export function listChangedStreams({ streams }: RestorePlan): PlannedStream[] {
   return streams.filter(({ action }) => action !== 'skip' && action !== 'refused');
-}
-
-/**
- * Checks that the existing streams that a plan changes can be saved in `location`.
- *
- * @throws BackupError `invalidOption`
- */
-export async function assertCanSaveOriginals(
-  invocation: Invocation,
-  location: string,
-  plan: RestorePlan,
-): Promise<void> {
-  const existing = listChangedStreams(plan).filter(({ action, keptBackups }) => action !== 'restore' || keptBackups);
-  if (existing.length === 0) return;
-  // Replacing an empty stream stores only a temporary record, for which the default folder is enough.
-  const keepsNothing = existing.every(
-    ({ emptyOriginal, merge, keptBackups }) =>
-      !keptBackups && (emptyOriginal !== undefined || merge?.entries?.every(({ action }) => action !== 'overwrite')),
-  );
-  await assertUsableSafetyLocation(invocation, { location, context: plan.context }, keepsNothing);
 }
 
 function summarizePlannedStream({

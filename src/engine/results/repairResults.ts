@@ -4,6 +4,8 @@ import type { RestoreResult } from './runResults';
 
 export interface Absence extends Advice {
   stream: string;
+  /** Present if an unfinished restore can be the cause, which makes the repair incomplete. */
+  isIncomplete?: true;
 }
 
 /** The result of a repair. `streams` has the streams that it restored or merged, or tried to. */

@@ -395,6 +395,8 @@ export interface MergeReport {
   supersededNames?: string[];
   /** Names of the entries that are deleted in the backup, but readable on the server with a value from before that deletion. */
   undeletedNames?: string[];
+  /** Names of such keys that the repair of a rewound bucket deletes again. Their values are in `savedIn`. */
+  deletedNames?: string[];
   /** The sequences between the end of the backup and the next live message, and the number of them that do not return. */
   gap?: { first: string; last: string; messages: number };
   /** Present if a mirror of the stream was read. `returned` includes its messages. */
@@ -583,6 +585,6 @@ export interface VerifyResult {
 export interface RestoreAdvice extends Advice {
   /** Present if the plan had the same advice, and no data is missing because of it. */
   isPlanned?: true;
-  /** Present if messages that should have returned have not, which makes the restore incomplete. */
+  /** Present if messages or deletions that should have returned have not, which makes the restore incomplete. */
   isIncomplete?: true;
 }

@@ -228,7 +228,9 @@ async function writeMerged(
     last: { ...(endsWithBackup ? backup : live).last, seq: BigInt(Math.max(layout.lastSeq, task.nextSeq - 1)) },
     consumers: lasting,
   };
-  const encryption = temporaryEncryption(await shouldEncryptCopy(task.backup));
+  const encryption = temporaryEncryption(
+    (await shouldEncryptCopy(task.backup)) || (await shouldEncryptCopy(task.live)),
+  );
   const inputBytes = backup.archive.summary.uncompressedBytes + summary.uncompressedBytes;
   const isEmptied = summary.messages === 0 && layout.returning.count > 0;
   const lastSeq = BigInt(isEmptied ? layout.returning.last + layout.shifts.returning : layout.lastSeq);

@@ -13,10 +13,12 @@ import { stringifyRedacted } from '../../engine/helpers';
 const maxItems = 50;
 
 /**
- * Formats a result for an agent as JSON. Redacts secrets, and truncates long lists with a count of the omitted items.
+ * Formats a result for an agent as JSON. Redacts secrets and the values of metadata, and truncates long lists with a count of the omitted items.
  */
 export function formatToolResult(result: unknown): string {
-  return stringifyRedacted(result, truncateList);
+  return stringifyRedacted(result, (value, name) =>
+    Array.isArray(value) ? truncateList(value) : withoutMetadataValues(value, name),
+  );
 }
 
 export function presentVerification(result: VerifyResult): VerifyResult & { status: RunStatus } {
@@ -50,4 +52,14 @@ export function sortProblemsFirst<T>(items: readonly T[], hasProblem: (item: T) 
 
 function truncateList(list: unknown[]): unknown[] {
   return list.length <= maxItems ? list : [...list.slice(0, maxItems), { leftOut: list.length - maxItems }];
+}
+
+/** Teams keep anything in metadata, under any name. It occurs as an object, and as the `field` of a change or of an ignored value. */
+function withoutMetadataValues(object: object, property: string): object {
+  const isChange = 'field' in object && /^metadata(\.|$)/.test(String(object.field));
+  if (!isChange && property !== 'metadata') return object;
+  const hide = (value: unknown): unknown =>
+    typeof value === 'object' ? value && withoutMetadataValues(value, 'metadata') : value === undefined ? value : '…';
+  const isValue = (name: string) => !isChange || ['from', 'to', 'value'].includes(name);
+  return Object.fromEntries(Object.entries(object).map(([name, value]) => [name, isValue(name) ? hide(value) : value]));
 }

@@ -50,7 +50,7 @@ describe('Leftovers of failed restores in the workbench', () => {
       /This deletes SAVED on the server\. No backup will be taken/,
     );
     await vscode.screenshot('left-by-restore-restore');
-    await vscode.waitForDialog(/The cluster of shop does not report SAVED as lost/);
+    await vscode.waitForDialog(/Delete SAVED in shop without a backup/);
     await vscode.answerDialog('Delete Without Backup');
     await vscode.typeInput('SAVED');
     await vscode.waitForNotification(/Restored SAVED into shop: 60 messages/);

@@ -68,6 +68,7 @@ describe('a stream whose latest backup is encrypted', () => {
 
   it('leaves a job for other streams alone, which does not turn its encryption off @quick', async () => {
     await backUp(...where, ...encrypt, '--stream', 'ORDERS');
+    await backUp(...where, '--stream', 'LOGS', '--no-encryption');
     await backUp(...where, '--stream', 'LOGS');
     assert.match(await assertRefused('backup', ...where), /Stream ORDERS has an encrypted backup/);
   });

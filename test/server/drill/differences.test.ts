@@ -110,22 +110,26 @@ eachServer('the comparison of a drill', (server, version) => {
     const run = { ...createContext(signal), parallel: 1 };
     const backup = (await selectBackups(openBackup(source), { streams: [stream] }, { signal, emit: () => undefined }))
       .backups[0]!;
-    const [findings] = await withDrillServer(natsServerPath(version), signal, async (drillServer) => {
-      const original = await planIsolatedRestore(backup, drillServer, run);
-      const streams = original.streams.map((each) => {
-        const upload = change(each.upload!);
-        const { messages, consumers } = upload.summary;
-        return { ...each, upload, expected: { ...each.expected, messages, consumers: consumers.length } };
-      });
-      const plan = { ...original, streams };
-      const restored = await runIsolatedRestore(backup, plan, drillServer, run);
-      return await checkStreams(
-        plan,
-        restored,
-        { server: drillServer, archives: new LocalArchives(new Map()), hasFailed: () => false },
-        run,
-      );
-    });
+    const [findings] = await withDrillServer(
+      { program: natsServerPath(version), isEncrypted: false },
+      signal,
+      async (drillServer) => {
+        const original = await planIsolatedRestore(backup, drillServer, run);
+        const streams = original.streams.map((each) => {
+          const upload = change(each.upload!);
+          const { messages, consumers } = upload.summary;
+          return { ...each, upload, expected: { ...each.expected, messages, consumers: consumers.length } };
+        });
+        const plan = { ...original, streams };
+        const restored = await runIsolatedRestore(backup, plan, drillServer, run);
+        return await checkStreams(
+          plan,
+          restored,
+          { server: drillServer, archives: new LocalArchives(new Map()), hasFailed: () => false },
+          run,
+        );
+      },
+    );
     const { outcome, differences } = classifyFindings(findings!, { isOtherVersion: false, serverFailure: undefined });
     return [outcome, ...differences.map(({ what }) => what)];
   }

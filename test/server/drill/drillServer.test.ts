@@ -26,7 +26,7 @@ describe("a drill's server", () => {
 
   /** Starts a process that runs a server in the test's temporary folder until its standard input ends. */
   async function startOwner(program = natsServerPath(natsServerVersions.at(-1) ?? '')) {
-    const script = `require(process.argv[1]).withDrillServer(process.argv[2], new AbortController().signal, ({ folder }) => {
+    const script = `require(process.argv[1]).withDrillServer({ program: process.argv[2] }, new AbortController().signal, ({ folder }) => {
       console.log(folder);
       return new Promise((resolve) => process.stdin.on('end', resolve).resume());
     })`;
@@ -44,21 +44,25 @@ describe("a drill's server", () => {
 
   for (const version of natsServerVersions) {
     it(`listens only on loopback, requires its hidden password and is removed on ${version}`, async () => {
-      const [folder, pid] = await withDrillServer(natsServerPath(version), signal, async ({ settings, folder }) => {
-        const { servers, credentials } = settings;
-        const pid = readPid(folder);
-        await assert.rejects(connect({ servers, user: 'drill', pass: 'wrong' }), /Authorization/);
-        const nc = await connect({ servers, user: 'drill', pass: credentials.password ?? '' });
-        assert.equal(nc.info?.host, '127.0.0.1');
-        await nc.close();
-        for (const each of [pid, Number(readStat(pid)[1])]) {
-          for (const file of ['cmdline', 'environ'])
-            assert.ok(!readFileSync(`/proc/${each}/${file}`, 'utf8').includes(credentials.password ?? ''));
-        }
-        assert.equal(statSync(folder).mode & 0o077, 0);
-        assert.ok(existsSync(join(folder, 'store', 'jetstream')));
-        return [folder, pid] as const;
-      });
+      const [folder, pid] = await withDrillServer(
+        { program: natsServerPath(version), isEncrypted: false },
+        signal,
+        async ({ settings, folder }) => {
+          const { servers, credentials } = settings;
+          const pid = readPid(folder);
+          await assert.rejects(connect({ servers, user: 'drill', pass: 'wrong' }), /Authorization/);
+          const nc = await connect({ servers, user: 'drill', pass: credentials.password ?? '' });
+          assert.equal(nc.info?.host, '127.0.0.1');
+          await nc.close();
+          for (const each of [pid, Number(readStat(pid)[1])]) {
+            for (const file of ['cmdline', 'environ'])
+              assert.ok(!readFileSync(`/proc/${each}/${file}`, 'utf8').includes(credentials.password ?? ''));
+          }
+          assert.equal(statSync(folder).mode & 0o077, 0);
+          assert.ok(existsSync(join(folder, 'store', 'jetstream')));
+          return [folder, pid] as const;
+        },
+      );
       assert.deepEqual([isRunning(pid), existsSync(folder)], [false, false]);
     });
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
-import { findBlockedRestoreSubject } from '../../../src/engine/nats/api/findBlockedRestoreSubject';
+import { findBlockedRestoreSubjects } from '../../../src/engine/nats/api/findBlockedRestoreSubjects';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { useCleanUp } from '../../support/disk/cleanUp';
@@ -90,6 +90,6 @@ eachServerTiered('a connection that cannot restore', (server) => {
     await hub.stop();
     await eventually(() => assert.rejects(api.streamInfo('ORDERS'), { code: 'jetStreamNotEnabled' }));
 
-    assert.equal(await findBlockedRestoreSubject(api, 'ORDERS'), undefined);
+    assert.equal(await findBlockedRestoreSubjects(api, 'ORDERS'), undefined);
   });
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findBlockedRestoreSubject } from '../../../src/engine/nats/api/findBlockedRestoreSubject';
+import { findBlockedRestoreSubjects } from '../../../src/engine/nats/api/findBlockedRestoreSubjects';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { plainSettings } from '../../support/engine/engineRun';
@@ -18,7 +18,7 @@ describe('a ping that is pending when its connection closes @quick', () => {
 
   it('ends the permission check of a canceled restore', async () => {
     const { connection } = await connect();
-    const check = findBlockedRestoreSubject(await JetStreamApi.open(connection), 'ORDERS');
+    const check = findBlockedRestoreSubjects(await JetStreamApi.open(connection), 'ORDERS');
     await Promise.all([assert.rejects(check, { code: 'cancelled' }), connection.cancel()]);
   }).timeout(15_000);
 

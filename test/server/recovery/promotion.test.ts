@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { AckPolicy, type StreamConfig } from 'nats';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
+import { promoteMirror } from '../../../src/engine/jobs/recovery/promote/promoteMirror';
 import { buildFailbackSteps, buildPromotionSteps } from '../../../src/engine/jobs/recovery/risks/promotionSteps';
 import { inspectMirror } from '../../../src/engine/jobs/recovery/promote/inspectMirror';
 import type { SeenMirror } from '../../../src/engine/results/recoveryResults';
@@ -48,6 +49,27 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
 
   it("keeps the mirror's own name if requested, after deleting the lost origin", () =>
     runClusterScenario(older, 'MIRROR'));
+
+  it('keeps an origin whose server is restarting, unless it is assumed to be lost', async () => {
+    const cluster = await startCluster({ version: newest, config: (server) => `server_tags: [${server}]` });
+    try {
+      const on = (tag: string) => ({ placement: { cluster: cluster.name, tags: [tag] } });
+      await withClient(cluster.url, async (_, jsm) => {
+        await jsm.streams.add({ name: 'ORDERS', subjects: ['orders.>'], ...on('n3') });
+        await jsm.streams.add({ name: 'MIRROR', mirror: { name: 'ORDERS' }, ...on('n1') });
+      });
+      await cluster.servers[2]?.end();
+      const mirror = await eventually(() => inspect(cluster.url, 'MIRROR'));
+      const target = { settings: plainSettings(cluster.url), safetyFolder: temp(), toolVersion: '0.0.0', parallel: 1 };
+      const request = { ...target, mirror, as: 'MIRROR', subjects: ['orders.>'], confirmed: ['MIRROR', 'ORDERS'] };
+      await assert.rejects(
+        finishRun((ctx) => promoteMirror(request, ctx)),
+        { option: 'assumeLost', message: /10118/ },
+      );
+    } finally {
+      await cluster.stop();
+    }
+  });
 
   // Run the scenarios concurrently, because they mostly wait for unresponsive servers.
   it('replaces the origin without losing messages, in a cluster and across domains', async () => {

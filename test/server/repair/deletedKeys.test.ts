@@ -1,38 +1,80 @@
 import assert from 'node:assert/strict';
+import { cpSync, rmSync } from 'node:fs';
 import type { KV } from 'nats';
-import { backUpForReplace } from '../../support/engine/replaceRun';
-import { useTool } from '../../support/engine/useTool';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import type { RepairResult } from '../../../src/engine';
+import { useLossSite } from '../../support/cli/useLossSite';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
-import { deleteStream, withClient } from '../../support/streams/sampleStreams';
-import { writeContextFiles } from '../../support/vscode/contextFiles';
+import { startRelay } from '../../support/servers/network/relay';
+import { natsServerVersions, newestVersion } from '../../support/servers/tools';
+import { withClient } from '../../support/streams/sampleStreams';
 
-eachServerTiered('the repair of a bucket that was rolled back to before a deletion', (server) => {
-  const tool = useTool();
-  const withBucket = <T>(body: (kv: KV) => Promise<T>) =>
-    withClient(server().url, async (nc) => await body(await nc.jetstream().views.kv('TOKENS')));
-  afterEach(() => deleteStream(server().url, 'KV_TOKENS'));
+for (const version of natsServerVersions)
+  describe(`a bucket that a disk snapshot has rolled back to before deletions, on nats-server ${version}`, () => {
+    const site = useLossSite();
+    const quick = version === newestVersion ? ' @quick' : '';
+    const keys = ['valid', 'revoked', '-purged'];
+    const repair = ['repair', '--yes', '--confirm', '*'];
+    const withBucket = <T>(body: (kv: KV) => Promise<T>) =>
+      withClient(site.url(), async (nc) => await body(await nc.jetstream().views.kv('TOKENS', { history: 5 })));
+    const readEntries = () =>
+      withBucket((kv) =>
+        Promise.all(keys.map((key) => kv.get(key).then((entry) => entry?.string() || entry?.operation))),
+      );
 
-  for (const hasLostKey of [true, false])
-    it(`prints commands that delete the keys again if ${hasLostKey ? 'another key' : 'nothing'} returns`, async () => {
-      writeContextFiles(tool.folder(), { prod: { url: server().url } });
-      const keys = ['valid', 'revoked', '-dashed'];
+    async function rollBack(hasLostKey = false): Promise<void> {
+      await site.startServer({ version });
       for (const key of keys) await withBucket((kv) => kv.put(key, 'token'));
-      const planRollback = await backUpForReplace(server().url, 'KV_TOKENS', tool.folder('volume'));
-      for (const key of keys.slice(1)) await withBucket((kv) => kv.delete(key));
-      if (hasLostKey) await withBucket((kv) => kv.put('lost', 'token'));
-      await tool.run(0, 'backup', '--context', 'prod');
-      // An older volume also has the older last sequence.
-      await (await planRollback({ nextSequence: 'backup' })).run();
-      const readValues = () => withBucket((kv) => Promise.all(keys.map(async (key) => (await kv.get(key))?.string())));
+      await site.restart((store) => cpSync(store, site.folder('volume'), { recursive: true }));
+      await withBucket(async (kv) => {
+        await kv.delete('revoked');
+        await kv.purge('-purged');
+        if (hasLostKey) await kv.put('lost', 'token');
+      });
+      await site.run(0, 'backup');
+      await site.restart((store) => {
+        rmSync(store, { recursive: true });
+        cpSync(site.folder('volume'), store, { recursive: true });
+      });
+    }
 
-      const warning = /The keys "revoked" and "-dashed" are deleted in the backup, but stay readable/;
-      assert.match((await tool.run(0, 'repair', '--context', 'prod', '--dry-run')).out, warning);
-      const { out } = await tool.run(0, 'repair', '--context', 'prod', '--yes', '--confirm', '*');
-      assert.match(out, warning);
-      assert.deepEqual(await readValues(), ['token', 'token', 'token']);
-      for (const [, command = ''] of out.matchAll(/^ +nats (.+)$/gm))
-        await runNatsCliOrThrow(command.split(' '), { configHome: tool.folder() });
-      assert.deepEqual(await readValues(), ['token', '', '']);
+    for (const hasLostKey of [true, false])
+      it(`gets its markers back from a repair to which ${hasLostKey ? `another key returns${quick}` : 'nothing else returns'}`, async () => {
+        await rollBack(hasLostKey);
+        assert.match(
+          await site.print(0, 'repair', '--dry-run'),
+          /saved and then deleted again: "revoked" and "-purged"/,
+        );
+        const { result } = await site.runWithJson<RepairResult>(0, ...repair);
+        const { returned, deletedNames, savedIn = '' } = result.streams[0]?.merged ?? {};
+        assert.deepEqual([returned, deletedNames], [Number(hasLostKey), keys.slice(1)]);
+        assert.deepEqual(await readEntries(), ['token', 'DEL', 'PURGE']);
+        assert.match(await site.print(0, ...repair), /Nothing was changed/);
+
+        await site.run(0, 'restore', savedIn, '--stream', 'KV_TOKENS', '--key', 'revoked', '--yes');
+        assert.deepEqual(await readEntries(), ['token', 'token', 'PURGE']);
+      });
+
+    it('keeps a value that a client writes during the repair', async () => {
+      await rollBack();
+      let write: Promise<unknown> | undefined;
+      const hold = (bytes: Buffer) =>
+        bytes.includes('KV-Operation') ? (write ??= withBucket((kv) => kv.put('revoked', 'new'))) : undefined;
+      const relay = await startRelay({ target: new URL(site.url()).host, hold });
+      site.select(relay.url);
+      await site.run(0, ...repair).finally(() => relay.cut());
+      assert.deepEqual(await readEntries(), ['token', 'new', 'PURGE']);
     });
-});
+
+    it(`keeps its values in a plain merge, which is incomplete and prints the deletions${quick}`, async () => {
+      await rollBack();
+      const merge = ['restore', '--stream', 'KV_TOKENS', '--existing', 'merge', '--yes'];
+      await site.run(3, ...merge, '--dry-run');
+      const output = await site.print(3, ...merge);
+      assert.match(output, /The keys "revoked" and "-purged" are deleted in the backup, but stay readable/);
+      assert.deepEqual(await readEntries(), ['token', 'token', 'token']);
+      for (const [, command = ''] of output.matchAll(/^ +nats (.+)$/gm))
+        await runNatsCliOrThrow(command.split(' '), { configHome: site.folder('.config') });
+      assert.deepEqual(await readEntries(), ['token', 'DEL', 'DEL']);
+      await site.run(0, ...merge);
+    });
+  });

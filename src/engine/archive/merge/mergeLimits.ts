@@ -65,7 +65,13 @@ export class MergeLimits {
       if (limitOf(merged, field) < Infinity) throw this.liveRemovalError(field);
       throw mergeRefusedError(merged.name, 'a rollup in the backup would remove messages that the stream has now');
     }
-    if (merged['discard_new_per_subject'] === true && survivors.layout.returning.count < layout.returning.count)
+    // A queue with one job for each subject has accepted a job again, which replaces the one in the backup.
+    const hasUniqueJobs = limitOf(merged, field) === 1 && (merged.retention ?? 'limits') !== 'limits';
+    if (
+      merged['discard_new_per_subject'] === true &&
+      !hasUniqueJobs &&
+      survivors.layout.returning.count < layout.returning.count
+    )
       throw this.limitError(field, 'is too low for the result, so the stream would reject publishers');
     if (isLowered && !isBucket) {
       const earlier = await findSurvivors(layout, { ...merged, [field]: backup[field] ?? -1 }, boundary);

@@ -98,7 +98,8 @@ function removeOwnFolders(): void {
   }
 }
 
-async function removeAbandonedFolders(): Promise<void> {
+/** Removes the folders of killed processes, and ends the programs that are still running in them. Never throws. */
+export async function removeAbandonedFolders(): Promise<void> {
   const folder = temporaryRoot();
   for (const name of await readdir(folder).catch(() => [])) {
     const path = join(folder, name);

@@ -4,6 +4,7 @@ import type { BackupSetWriter } from '../../backupSet/write/writeSet';
 import { CatalogReader } from '../../catalog/catalogReader';
 import type { Deployment } from '../../catalog/judgement/deployment';
 import type { RunVerdicts } from '../../catalog/judgement/judgeRun';
+import { removeAbandonedFolders } from '../../disk/temporary/temporaryFolder';
 import type { Encryption } from '../../encryption/fileKeys';
 import { readKeys } from '../../encryption/keyRequests';
 import {
@@ -71,6 +72,8 @@ export async function backup(options: BackupRequest, ctx: OperationContext): Pro
   checkStreamNames(options.streams);
   assertNotAsOf(options.backupFolder);
   const request = { ...options, encryption: await chooseEncryption(options, ctx), catalogReader: new CatalogReader() };
+  // A nightly job may be the only one that runs on its machine.
+  if (request.safety === undefined) await removeAbandonedFolders();
   const firstTask = request.incremental === true ? 'readStream' : 'backup';
   const result = request.data
     ? await withWorkers(ctx, firstTask, (pool) => connectAndBackUp(pool, request, ctx))
@@ -112,11 +115,12 @@ interface BackupRun extends SelectedStreams {
   signal: AbortSignal;
 }
 
-/** Reads the recipients. The temporary backup of a copy must be readable without the user's private key. */
+/** Reads the recipients. A temporary backup must be readable without the user's private key, and that of a plan by no other process. */
 async function chooseEncryption(
-  { data, safety }: BackupRequest,
+  { data, safety, isForPlanning, isInTemporaryFolder = isForPlanning }: BackupRequest,
   ctx: OperationContext,
 ): Promise<Encryption | undefined> {
+  if (isInTemporaryFolder) return { recipients: [], isTemporary: true };
   const recipients = data ? await readKeys(ctx.keyring, safety === undefined ? 'recipients' : 'safetyRecipients') : [];
   return recipients.length === 0 ? undefined : { recipients, isTemporary: safety === 'copy' };
 }

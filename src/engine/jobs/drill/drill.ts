@@ -119,7 +119,8 @@ async function drillBackup(
       serverFailure = server.findFailure();
     }
   };
-  const drilling = opened.read(() => withDrillServer(program.path, signal, drillOn), signal);
+  const options = { program: program.path, isEncrypted: manifest?.encryption !== undefined };
+  const drilling = opened.read(() => withDrillServer(options, signal, drillOn), signal);
   const results = await drilling
     .finally(() => opened.close())
     .then(

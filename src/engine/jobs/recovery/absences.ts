@@ -8,7 +8,7 @@ import { expectsResets, type LiveAccount } from '../../catalog/liveState';
 import { ignoreUnreadable } from '../../catalog/logs/catalogFolder';
 import type { DataRestorePoint } from '../../catalog/restorePoint';
 import { toLiveSample } from '../../catalog/streamSample';
-import { isCancelled, messageOf } from '../../errors';
+import { isCancelled, messageOf, skipUnlessCanceled } from '../../errors';
 import type { ConnectionSettings, StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { NextStep } from '../../nextStep';
@@ -21,6 +21,8 @@ import { countOf, joinFirstNames } from '../../util/text/format';
 import { isMqttStream } from '../repairPlan/decideMqttRepair';
 import { findFreshStart, hasStartedEmpty, listMissingConsumers } from '../repairPlan/findFreshStart';
 import { createConsumerStep } from '../repairPlan/listRepairSteps';
+import { FinishedRestores } from '../restore/plan/effects/finishedRestores';
+import { listUnfinishedConsumers, mayBeLeftover } from '../restore/plan/partialStreams';
 import { planRestore } from '../restore/plan/planRestore';
 import { compareSettings } from '../restore/plan/freshStreams';
 import { discardRestorePlan } from '../restore/plan/restorePlan';
@@ -35,6 +37,7 @@ export class MissingConsumers {
   private readonly manifests = new ManifestCache();
   private readonly failures: Absence[] = [];
   private readonly streams: StreamInfo[];
+  private readonly finished: FinishedRestores;
 
   constructor(
     private readonly api: JetStreamApi,
@@ -42,6 +45,7 @@ export class MissingConsumers {
     private readonly live: LiveAccount,
     selection: StreamSelection,
   ) {
+    this.finished = new FinishedRestores(live.deployment, () => catalog.input.log.observations);
     this.streams = [...live.streams].flatMap(([name, info]) => (info && isStreamSelected(name, selection) ? info : []));
   }
 
@@ -73,22 +77,47 @@ export class MissingConsumers {
         .filter(({ sample }) => action === 'merge' || findRewind(sample, current) === undefined);
       // A consumer's position does not fit a stream that has fallen behind its backup.
       const needsMerge = points.some(({ sample }) => findRewind(sample, current) !== undefined);
-      return points.length === 0 ? [] : { stream, points, needsMerge };
+      return points.length === 0 ? [] : { info, points, needsMerge };
     });
     const absences = await inParallel(
       candidates.flat(),
       maxConcurrentApiRequests,
-      async ({ stream, points, needsMerge }) => {
-        const missing = await this.find(stream, points);
-        const text = `${stream} lacks these consumers of its backup: ${joinFirstNames([...missing.keys()], 10)}.`;
+      async ({ info, points, needsMerge }): Promise<Absence | never[]> => {
+        const { name: stream } = info.config;
+        const unfinished = await this.findUnfinished(info, points);
+        const missing = new Map([...(await this.find(stream, points)), ...unfinished]);
+        const cause =
+          unfinished.size === 0
+            ? ''
+            : ' A restore may not have finished. Restore them, unless they were deleted on purpose.';
+        const text = `${stream} lacks these consumers of its backup: ${joinFirstNames([...missing.keys()], 10)}.${cause}`;
         const steps = [...missing].map(([consumer, source]) => ({
           ...createConsumerStep(stream, consumer, source),
           ...(needsMerge && { goal: `restore consumer ${consumer} once ${stream} is repaired` }),
         }));
-        return missing.size === 0 ? [] : { stream, text, steps };
+        return missing.size === 0 ? [] : { stream, text, steps, ...(unfinished.size > 0 && { isIncomplete: true }) };
       },
     );
     return [...absences.flat(), ...this.failures];
+  }
+
+  /** Like {@link find}, for the consumers that a killed restore can have left out or on hold. */
+  private async findUnfinished(live: StreamInfo, points: readonly DataRestorePoint[]): Promise<Map<string, string>> {
+    const unfinished = new Map<string, string>();
+    for (const { set, sample } of points) {
+      const manifest = await this.manifests.read(set.directory).catch(ignoreUnreadable);
+      const manifestEntry = manifest?.streams.find(({ name }) => name === live.config.name);
+      const { format, missingConsumers = [] } = manifestEntry ?? {};
+      if (manifestEntry === undefined || format === undefined || missingConsumers.length === 0) continue;
+      const saved = {
+        source: { manifestEntry, missingConsumers },
+        summary: { format, lastSeq: BigInt(sample.lastSeq) },
+      };
+      if (!(await mayBeLeftover(live, saved, this.finished))) continue;
+      const names = await listUnfinishedConsumers(this.api, live, saved).catch(skipUnlessCanceled);
+      for (const name of names ?? []) unfinished.set(name, set.directory);
+    }
+    return unfinished;
   }
 
   /** Returns the newest set that has each missing consumer, by the consumer's name. */

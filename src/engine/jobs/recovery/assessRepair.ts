@@ -54,7 +54,10 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
     ...(restored?.findings ?? []),
     ...unfinished.map((advice): Finding => ({ severity: 'urgent', ...advice })),
     ...others.flatMap(findOffers).filter(({ severity }) => severity !== 'error'),
-    ...absences.map((absence): Finding => ({ severity: 'warning', ...absence })),
+    ...absences.map(({ isIncomplete, ...absence }): Finding => ({
+      severity: isIncomplete ? 'error' : 'warning',
+      ...absence,
+    })),
     ...toFindings(
       'note',
       describeLeftOut(leftOut.filter(({ name, reason }) => reason !== 'intact' || !lacking.has(name))),
@@ -77,7 +80,9 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
     ...toFindings('error', [mqtt?.why], { steps: mqtt ? listRepairSteps(mqtt) : [] }),
     ...toFindings('error', gaps),
   ];
-  const isComplete = remaining.length + gaps.length + unfinished.length + shortfalls.length === 0;
+  const isComplete =
+    remaining.length + gaps.length + unfinished.length + shortfalls.length === 0 &&
+    !absences.some(({ isIncomplete }) => isIncomplete);
   const status = statusOf(restored?.status ?? 'ok', isComplete);
   const conclusion =
     losses.length > 0

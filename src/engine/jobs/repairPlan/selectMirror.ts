@@ -56,6 +56,13 @@ export function findMirrorObstacle(mirror: StreamConfig): 'transform' | 'bucket'
   return changesSubjects(mirror) ? 'transform' : undefined;
 }
 
+/** A queue's finished jobs would return, and a follower would skip the messages that its mirror lacks. */
+export function canContinueFromMirror(origin: StreamConfig | undefined): boolean {
+  return (
+    origin === undefined || ((origin.retention ?? 'limits') === 'limits' && findMergeObstacle(origin) === undefined)
+  );
+}
+
 function transformsOf({ mirror }: StreamConfig): JsonObject[] {
   return listOf(mirror?.['subject_transforms']).map(objectOf);
 }

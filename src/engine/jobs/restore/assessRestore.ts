@@ -13,7 +13,12 @@ import { isOutage } from '../server/outages';
 import { keepExpiredAdvice } from './checks/limitRemovals';
 import { combineOutages } from './combineOutages';
 import { describeFewerMessages } from './describeFewerMessages';
-import { describeMerge, describeMergeOmissions, describeRenumbering } from './plan/merge/describeMerge';
+import {
+  describeMerge,
+  describeMergeOmissions,
+  describeRenumbering,
+  describeRepeatedDeletions,
+} from './plan/merge/describeMerge';
 import { describeMirrorTail } from './plan/merge/describeMirror';
 import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 import { describeReusedSequences } from './rewrite/nextSequence';
@@ -87,7 +92,9 @@ export function stepsOfRestorePlan({ streams, configuration }: RestorePlan): Nex
 export function statusOfRestorePlan({ streams }: RestorePlan): RunStatus {
   const errors = streams.flatMap(({ action, error }) => (action === 'refused' && error !== undefined ? error : []));
   const status = statusOfErrors(errors, streams.length > errors.length);
-  const isIncomplete = streams.some((each) => each.shortfall?.differences.length || lacksMessages(each));
+  const isIncomplete = streams.some(
+    (each) => each.shortfall?.differences.length || each.merge?.report.undeletedNames?.length || lacksMessages(each),
+  );
   return status === 'ok' && isIncomplete ? 'incomplete' : status;
 }
 
@@ -363,6 +370,7 @@ function findMergeEffects({ restoredAs: stream, outcome, merged, steps }: Stream
       ],
       { kind: 'merged', brief: '' },
     ),
+    ...toFindings('note', withName(describeRepeatedDeletions(merged))),
     ...toFindings('note', [merged.savedIn && `The values that were overwritten in ${stream} are in ${merged.savedIn}`]),
     ...toFindings('warning', withName(describeRenumbering(merged)), { kind: 'merged', isPlanned: true }),
     ...toFindings(

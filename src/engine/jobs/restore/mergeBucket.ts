@@ -47,15 +47,18 @@ export async function mergeBucket(
       const server = { ...plan.server, created: new Map([...plan.server.created, [name, merge.live.created]]) };
       const entryPlan = { request: { settings, bucket, source: backup.path, entries }, server, entries, warnings };
       const { entries: written, savedIn } = await runEntryRestore(entryPlan, request, run);
+      const restored = new Set(written.flatMap(({ name: key, outcome }) => (outcome === 'restored' ? key : [])));
+      const deletedNames = report.deletedNames?.filter((key) => restored.has(key));
       merged = {
         ...report,
-        returned: written.filter(({ outcome }) => outcome === 'restored').length,
+        returned: restored.size - (deletedNames?.length ?? 0),
+        ...(deletedNames && { deletedNames }),
         ...(savedIn !== undefined && { savedIn }),
       };
       const { entries: missing, report: remainder } = await findMissingEntries(
         { ...options, settings },
         { backup, pool },
-        source,
+        merge,
         bucket,
         ctx,
       );

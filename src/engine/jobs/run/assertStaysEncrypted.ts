@@ -6,6 +6,7 @@ import { messageOf, toBackupError } from '../../errors';
 import type { StreamInfo } from '../../model';
 import { resolvePath, traitsOf } from '../../storage/address';
 import { raceWithAbort, throwIfAborted } from '../../util/async/abort';
+import { isStreamSelected } from '../../util/streamSelection';
 import { joinFirstNames, withFinalPeriod } from '../../util/text/format';
 import type { OperationContext } from './operationContext';
 import { assertPlaintextAllowed } from './plaintextPolicy';
@@ -131,7 +132,8 @@ async function readOtherLocations(
 }
 
 /**
- * Returns the streams whose latest backup with messages is encrypted, each with that backup. Only an ordinary backup turns
+ * Returns the streams whose latest backup with messages is encrypted, each with that backup. A stream without one follows the latest
+ * backup of a job that selects it, or else the latest of all. Only an ordinary backup turns
  * encryption off. A private key alone encrypts safety backups, so they do not overrule it for the next ordinary backup.
  */
 function findEncryptedStreams(
@@ -149,8 +151,11 @@ function findEncryptedStreams(
   const latest = new Map<string, CatalogSet>();
   for (const set of candidates)
     for (const point of set.points) if (isDataRestorePoint(point)) latest.set(point.stream, set);
+  const latestSets = new Set(latest.values());
+  const current = candidates.filter((set) => latestSets.has(set));
   return streams.flatMap((stream) => {
-    const set = latest.get(stream);
+    const set =
+      latest.get(stream) ?? current.findLast(({ scope }) => isStreamSelected(stream, scope)) ?? current.at(-1);
     return set !== undefined && isEncrypted(set) ? { stream, set } : [];
   });
 }
@@ -158,8 +163,11 @@ function findEncryptedStreams(
 function describeEncryptedStreams(encrypted: ReturnType<typeof findEncryptedStreams>): string | undefined {
   const [first] = encrypted;
   if (first === undefined) return undefined;
-  const streams = [...new Set(encrypted.map(({ stream }) => stream))];
+  const saved = encrypted.filter(({ stream, set }) => set.points.some((point) => point.stream === stream));
+  const streams = [...new Set(saved.map(({ stream }) => stream))];
+  const { directory } = (saved[0] ?? first).set;
+  if (streams.length === 0) return `The latest backup of other streams, ${directory}, is encrypted.`;
   return streams.length === 1
-    ? `Stream ${first.stream} has an encrypted backup in ${first.set.directory}.`
-    : `Streams ${joinFirstNames(streams, maxNamedStreams)} have encrypted backups, such as ${first.set.directory}.`;
+    ? `Stream ${streams.join()} has an encrypted backup in ${directory}.`
+    : `Streams ${joinFirstNames(streams, maxNamedStreams)} have encrypted backups, such as ${directory}.`;
 }

@@ -13,7 +13,7 @@ export const noteSummaries = {
   consumersDeleted: 'Consumers that are not in the backup will be deleted.',
   skipped: 'Consumers move forward, and skip unacknowledged messages.',
   undeleted: 'Bucket entries that are deleted in the backup stay readable.',
-  overwritten: 'Older or damaged bucket entries are saved and then overwritten.',
+  overwritten: 'Older, damaged or revived bucket entries are saved and then overwritten.',
   superseded: 'Newer values and deletions in buckets are kept.',
   newerRemoved: 'Messages that are newer than the backup will be deleted from the server.',
   reused:

@@ -10,10 +10,7 @@ import {
 } from '../server/streamAvailability';
 import { DeletionUnknownError, keptOfflineError, notKnownLostError } from './deletionErrors';
 
-/**
- * The justification for deleting a stream without a safety backup. By default the cluster must report the stream as
- * lost.
- */
+/** The justification for deleting a stream without a safety backup. A cluster also reports a restarting server as offline, so that is none. */
 export interface LossJustification {
   /** Evidence of the loss that the plan found after waiting for an election, and that the user accepted. */
   lossEvidence?: LossEvidence;
@@ -86,9 +83,10 @@ function assertLost(
       `Stream ${stream} is available again and was not deleted. Inspect it before you try again.`,
     );
   }
-  if (availability.kind === 'peersOffline' || availability.kind === lossEvidence) return;
-  if (availability.kind !== 'unlisted' && (lossEvidence === 'noQuorum' || isAssumedLost === true)) return;
+  if (availability.kind !== 'unlisted' && isAssumedLost === true) return;
   if (lossEvidence === undefined) throw notKnownLostError(stream, availability);
+  if (availability.kind === 'peersOffline' || availability.kind === lossEvidence) return;
+  if (availability.kind === 'noReply' && lossEvidence === 'noQuorum') return;
   const text = `Stream ${stream} was not deleted, because one of its servers may have returned since the plan was created. Plan the restore again.`;
   throw new BackupError('changedMeanwhile', text);
 }

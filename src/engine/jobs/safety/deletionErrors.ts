@@ -66,7 +66,7 @@ export function notKnownLostError(stream: string, found: UnreachableStream): Bac
 export function describeLossEvidence(found: UnreachableStream): string {
   switch (found.kind) {
     case 'peersOffline':
-      return 'The cluster reports all its servers offline (10118).';
+      return 'The cluster reports all its servers offline (10118), as it also does during a restart.';
     case 'noReply':
       return 'It does not reply, but the cluster does not report its servers offline, which takes up to 4 minutes after a crash.';
     case 'unlisted':

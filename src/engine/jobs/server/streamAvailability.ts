@@ -14,8 +14,8 @@ const replyTimeoutMs = 2000;
 const pollIntervalMs = 500;
 
 /**
- * The reason why a stream cannot be backed up. Only `peersOffline` (10118) shows that the stream is lost. `noReply` can
- * also be caused by an election, a network partition or a crash in the last four minutes. `noQuorum` means that a
+ * The reason why a stream cannot be backed up. `peersOffline` (10118) can also be caused by a restart, and `noReply`
+ * by an election, a network partition or a crash in the last four minutes. `noQuorum` means that a
  * replica is still running. An `unlisted` stream replies but cannot be backed up, and is a partial stream left by a
  * failed restore (2.15+).
  */

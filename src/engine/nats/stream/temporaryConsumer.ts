@@ -1,7 +1,9 @@
 import { BackupError, isBackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
 import { poll } from '../../util/async/retry';
+import { joinNames } from '../../util/text/format';
 import { apiRequest, serverCodes } from '../api/apiRequest';
+import { listDeniedSubjects } from '../api/listDeniedSubjects';
 import { numberOf, objectOf, toClusterInfo } from '../api/replies';
 import { generateBackupConsumerName } from '../connection/readOnly';
 import type { ServerConnection } from '../connection/serverConnection';
@@ -73,7 +75,7 @@ export class TemporaryConsumer {
         // A cluster keeps a consumer that it has assigned to a server that does not respond.
         if (isBackupError(error) && error.code === 'timeout')
           await deleteTemporaryConsumer(connection, stream.name, name);
-        throw error;
+        throw await withAllDenials(connection, stream.name, error);
       },
     );
     const serverLimit = numberOf(objectOf(reply['config'])['max_batch']);
@@ -98,6 +100,8 @@ export class TemporaryConsumer {
           !result.status?.startsWith('503') ||
           this.consumerSeq > 0n ||
           performance.now() - startTime > subscriptionGraceMs,
+      }).catch(async (error: unknown) => {
+        throw await withAllDenials(connection, stream, error);
       });
       const isFull = /^409 Message Size Exceeds MaxBytes/i.test(status);
       if (isFull && messages.length === 0 && maxBytes < maxMessageBytes) continue;
@@ -118,6 +122,19 @@ export class TemporaryConsumer {
   async delete(): Promise<boolean> {
     return await deleteTemporaryConsumer(this.connection, this.stream, this.name);
   }
+}
+
+/** Replaces a denial with one that names every permission which the consumer lacks. A nightly job would otherwise find one each night. */
+async function withAllDenials(connection: ServerConnection, stream: string, error: unknown): Promise<unknown> {
+  if (!isBackupError(error) || error.code !== 'permissionDenied') return error;
+  // This consumer does not exist, and a request without a body cannot create it.
+  const name = generateBackupConsumerName();
+  const subjects = [['CREATE'], ['MSG', 'NEXT'], ['DELETE']].map((verb) =>
+    connection.apiSubject('CONSUMER', ...verb, stream, name),
+  );
+  const denied = (await listDeniedSubjects(connection, subjects)).map((each) => `"${each.replace(name, '*')}"`);
+  const text = `A temporary consumer needs the permission to publish to ${joinNames(denied)}. Ask for that, or use a context that has it.`;
+  return denied.length === 0 ? error : new BackupError('permissionDenied', text, { cause: error });
 }
 
 /**

@@ -71,6 +71,8 @@ type BucketAction<Verification> =
       /** The bucket's configuration in the backup. */
       config: StreamConfig;
       filter: MessageFilter;
+      /** Whether the bucket is the backed-up one after a rewind. */
+      isRewound: boolean;
     }
   | {
       kind: 'planEntries';

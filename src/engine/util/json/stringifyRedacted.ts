@@ -10,14 +10,17 @@ const itemsPerPart = 256;
  * Serializes a result as JSON with secrets redacted. Each value is redacted separately, because redacting the final
  * text could remove quotes and brackets.
  *
- * @param shortenArray Called for each array, and may return a replacement.
+ * @param adapt Called for each array and object, with the name of its property, and may return a replacement.
  */
-export function stringifyRedacted(result: unknown, shortenArray = (list: unknown[]) => list): string {
-  return JSON.stringify(result, (_, value: unknown) => {
+export function stringifyRedacted(
+  result: unknown,
+  adapt: (value: object, name: string) => unknown = (value) => value,
+): string {
+  return JSON.stringify(result, (name, value: unknown) => {
     if (typeof value === 'string') return redact(value);
     if (typeof value === 'bigint' || value instanceof ShellCommand) return String(value);
-    if (Array.isArray(value)) return shortenArray(value);
-    return isObject(value) ? withoutNamedSecrets(value) : value;
+    if (Array.isArray(value)) return adapt(value, name);
+    return isObject(value) ? adapt(withoutNamedSecrets(value), name) : value;
   });
 }
 

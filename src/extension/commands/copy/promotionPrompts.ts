@@ -218,7 +218,7 @@ export class PromotionPrompts {
   }
 
   /**
-   * Promotes a mirror, after asking for confirmation if the cluster does not report its origin as lost. Returns whether
+   * Promotes a mirror, after asking for confirmation if its origin must be deleted without a backup. Returns whether
    * it was promoted.
    */
   private async promoteInPlace(

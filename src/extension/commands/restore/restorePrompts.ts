@@ -285,11 +285,9 @@ function listStreamsToConfirm(streams: readonly PlannedStream[]): string[] {
   return streams.filter(needsConfirmation).map(({ name }) => name);
 }
 
-/** Returns the names of the streams that would be deleted although the cluster does not report them as lost. */
+/** Returns the names of the streams that would be deleted without a backup, because they do not respond. */
 function listAssumedLostStreams(streams: readonly PlannedStream[]): string[] {
-  return streams.flatMap(({ name, lossEvidence }) =>
-    lossEvidence === undefined || lossEvidence === 'peersOffline' ? [] : [name],
-  );
+  return streams.flatMap(({ name, lossEvidence }) => (lossEvidence === undefined ? [] : name));
 }
 
 /**

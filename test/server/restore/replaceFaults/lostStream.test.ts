@@ -16,12 +16,12 @@ const neverAborted = new AbortController().signal;
 
 describe('a stream whose only server is lost', () => {
   const temp = useTempDir();
-  it('can be replaced without "assumeLost" if the cluster reports its server as offline', async () => {
+  it('needs "assumeLost" even if the cluster reports its server as offline, as it does during a restart', async () => {
     await replaceLostStream(natsServerVersions.at(-1) ?? '', true);
   });
 
   // The versions run concurrently, because most of the time is spent waiting for elections.
-  it('can be replaced on every server version, with "assumeLost" if its server crashed', async () => {
+  it('can be replaced on every server version', async () => {
     await Promise.all(natsServerVersions.map((version) => replaceLostStream(version, false)));
     await Promise.all(natsServerVersions.slice(0, -1).map((version) => replaceLostStream(version, true)));
   });
@@ -57,14 +57,15 @@ describe('a stream whose only server is lost', () => {
       const plan = async (requestOverrides: Parameters<typeof restoreRequest>[2]) => {
         const request = restoreRequest(settings, source, {
           confirmedDeletions: ['LOST'],
-          assumeLost: isGraceful ? [] : ['LOST'],
+          assumeLost: ['LOST'],
           ...requestOverrides,
         });
         return { request, plan: (await finishRun((ctx) => planRestore(request, ctx))).result };
       };
       const overrides = { config: { placement: null } };
-      const [withoutReplace, withOriginalPlacement, { request, plan: accepted }] = await Promise.all([
+      const [withoutReplace, unconfirmed, withOriginalPlacement, { request, plan: accepted }] = await Promise.all([
         plan({}),
+        plan({ existing: 'replace', overrides, assumeLost: [] }),
         plan({ existing: 'replace' }),
         plan({ existing: 'replace', overrides }),
       ]);
@@ -72,6 +73,7 @@ describe('a stream whose only server is lost', () => {
         withoutReplace.plan.streams[0]?.error?.message ?? '',
         /LOST exists, but none of its servers replied/,
       );
+      assert.equal(unconfirmed.plan.streams[0]?.error?.option, 'assumeLost');
       const replaceOptions = { safetyFolder: folder('safe'), toolVersion: '0.0.0' };
       const { result: refused } = await finishRun((ctx) =>
         restore({ ...withOriginalPlacement.request, ...replaceOptions }, withOriginalPlacement.plan, ctx),

@@ -117,15 +117,19 @@ describe('restoring a stream whose files the server may have skipped at startup'
     assert.equal((await readInfo()).state.messages, 50);
   });
 
-  it('keeps the files at another address if the server still has another stream of the backup', async () => {
-    await start();
-    await createNumberedStream(server.url, 'OTHER', 1);
-    await backUpAndContinue();
-    await skip();
-    await selectLink();
-    assert.match(await run(3, 'restore', '--stream', 'ORDERS', '--yes'), /that the server had skipped/);
-    assert.equal((await readInfo()).state.messages, 50);
-  });
+  for (const version of [newestV1Version, newestVersion])
+    it(`keeps the files if a restore reaches an unnamed nats-server ${version} at another address @versions${
+      version === newestV1Version ? ' @quick' : ''
+    }`, async () => {
+      await start({ version });
+      // A V2 upload is probed only if another stream identifies the server.
+      if (version === newestVersion) await createNumberedStream(server.url, 'OTHER', 1);
+      await backUpAndContinue();
+      await skip();
+      await selectLink();
+      assert.match(await run(3, 'restore', '--stream', 'ORDERS', '--yes'), /that the server had skipped/);
+      assert.equal((await readInfo()).state.messages, 50);
+    });
 
   it('is reported by every command until it is open', async () => {
     await start();

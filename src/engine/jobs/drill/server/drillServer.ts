@@ -19,6 +19,8 @@ import { raceWithAbort, settledWithin, withTimeout } from '../../../util/async/a
 const startTimeoutMs = 60_000;
 const stopTimeoutMs = 60_000;
 const user = 'drill';
+/** The configuration file is next to the store, so the key is only in the server's environment. */
+const storeKeyVariable = 'JETSTREAM_BACKUP_DRILL_KEY';
 
 /** A running nats-server that exists only for one drill. */
 export interface DrillServer {
@@ -33,10 +35,11 @@ export interface DrillServer {
  * Runs `body` with a standalone server that listens only on loopback and has a random password. The server is killed and
  * its store is removed afterward, even if this process is killed.
  *
+ * @param options.isEncrypted Whether the store gets a random key, so that the files that outlive a crash of the machine are unreadable.
  * @throws BackupError `connectionRefused` if the server does not start; `fileAccess`, `diskFull`, `cancelled`
  */
 export async function withDrillServer<T>(
-  program: string,
+  { program, isEncrypted }: { program: string; isEncrypted: boolean },
   signal: AbortSignal,
   body: (server: DrillServer) => Promise<T>,
 ): Promise<T> {
@@ -45,7 +48,7 @@ export async function withDrillServer<T>(
   try {
     const password = randomBytes(24).toString('hex');
     const configFile = join(folder.path, 'server.conf');
-    await writePrivateFile(configFile, buildConfiguration(password));
+    await writePrivateFile(configFile, buildConfiguration(password, isEncrypted));
     const started = (server = new ServerProcess(program, configFile, folder));
     const timeout = () => started.startError('it was not ready within a minute');
     const port = await raceWithAbort(withTimeout(started.port, startTimeoutMs, timeout), signal, 'The drill');
@@ -69,7 +72,8 @@ export async function withDrillServer<T>(
  * Returns a configuration whose limits fit every backup: `max_payload` is the largest message that an archive may
  * contain, and the storage limits allow any `max_bytes` reservation. Port -1 makes the server choose a free port.
  */
-function buildConfiguration(password: string): string {
+function buildConfiguration(password: string, isEncrypted: boolean): string {
+  const encryption = isEncrypted ? `, cipher: aes, key: $${storeKeyVariable}` : '';
   const unlimited = 2n ** 62n;
   return `
 host: "127.0.0.1"
@@ -78,7 +82,7 @@ authorization { user: "${user}", password: "${password}", timeout: 30 }
 max_payload: 64MB
 max_pending: 512MB
 write_deadline: "60s"
-jetstream { max_file_store: ${unlimited}, max_memory_store: ${unlimited} }
+jetstream { max_file_store: ${unlimited}, max_memory_store: ${unlimited}${encryption} }
 `;
 }
 
@@ -170,9 +174,11 @@ type Supervisor = ChildProcessByStdio<Writable, null, Readable>;
  * closes the supervisor's standard input. The program's output appears on the supervisor's standard error.
  */
 function startSupervised(program: string, args: readonly string[], folder: string): Supervisor {
+  // The server parses the value, which therefore must not start with a digit.
+  const storeKey = { [storeKeyVariable]: `key${randomBytes(32).toString('hex')}` };
   return spawn(process.execPath, ['-e', script, '--', folder, program, ...args], {
     // In VS Code, `process.execPath` is Electron.
-    env: { ...process.env, ELECTRON_RUN_AS_NODE: '1', NODE_OPTIONS: '' },
+    env: { ...process.env, ...storeKey, ELECTRON_RUN_AS_NODE: '1', NODE_OPTIONS: '' },
     cwd: temporaryRoot(),
     stdio: ['pipe', 'ignore', 'pipe'],
     // Use a separate process group, so that the supervisor survives a SIGKILL to the group of this process.

@@ -23,7 +23,7 @@ export function planRestoreOverMissingStream(
   // A stream without a leader may hold messages.
   if (found === undefined || existing !== 'replace') return reject(nameTakenError(name));
   if (planned.action !== 'restore' || upload === undefined) return { ...planned, exists: true };
-  if (found.kind !== 'peersOffline' && !assumeLost.includes(name)) return reject(notKnownLostError(name, found));
+  if (!assumeLost.includes(name)) return reject(notKnownLostError(name, found));
   const lossWarning =
     `The existing stream will be deleted without a safety backup. ${describeLossEvidence(found)} ` +
     `Messages that are not in the backup are lost permanently, even if its servers return.`;

@@ -1,9 +1,10 @@
+import type { SourceStream } from '../../../backupSet/read/source';
 import { inactiveThresholdMsOf, isOnHold } from '../../../config/fields/consumerSettings';
 import { listTemporaryValues } from '../../../config/fields/marks';
 import { createPlaceholderSubjectError, findUploadEnd } from '../../../config/names/pausedSubject';
 import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
 import { skipUnlessCanceled } from '../../../errors';
-import type { StreamConfig, StreamInfo } from '../../../model';
+import type { ArchiveSummary, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { stepsFieldOf, type NextStep, type RestoreStep } from '../../../nextStep';
 import type { Difference } from '../../../results/runResults';
@@ -30,6 +31,12 @@ import {
   type RestoreRequest,
 } from './restorePlan';
 
+/** A stream of a backup, as its archive or its manifest describes it. */
+interface SavedStream {
+  source: Pick<SourceStream, 'manifestEntry' | 'missingConsumers'>;
+  summary: Pick<ArchiveSummary, 'format' | 'lastSeq' | 'lastTime'>;
+}
+
 /**
  * Reports a skipped stream that ends before its backup, or lacks the consumers that follow an upload. Both are differences if a
  * killed restore can have caused them. Otherwise, an older backup was restored or a consumer was deleted, which gets a warning.
@@ -44,8 +51,6 @@ export async function checkSkippedStream(
   if (findUploadEnd(live.config) !== undefined) return await rejectClosedStream(api, planned, live);
   if (upload === undefined || hasLoadingSubject(live.config)) return planned;
   const lacking = await countLackingMessages(api, live, upload);
-  const mayBeLeftover = async () =>
-    !isOlderThanBackup(live, upload) && !(await finished.includes(live, backupTimeOf(upload)));
   const canRepeat = renamedFrom === undefined && filter === undefined;
   const source = findBackupPath({ source: backup.path, backups: [backup] }, upload);
   if (lacking === 0) {
@@ -61,7 +66,7 @@ export async function checkSkippedStream(
       expected: 'present',
       actual: 'missing or paused',
     }));
-    return withSkipWarning(planned, text, steps, (await mayBeLeftover()) ? differences : []);
+    return withSkipWarning(planned, text, steps, (await mayBeLeftover(live, upload, finished)) ? differences : []);
   }
   const isUnfinished = await isUnfinishedUpload(api, live, upload).catch(skipUnlessCanceled);
   if (isUnusedStream(live) && !isUnfinished) return planned;
@@ -80,8 +85,17 @@ export async function checkSkippedStream(
     expected: String(lastSeq),
     actual: String(live.state.lastSeq),
   };
-  const isDifference = isUnfinished || (mayBePartial(live, upload) && (await mayBeLeftover()));
+  const isDifference = isUnfinished || (mayBePartial(live, upload) && (await mayBeLeftover(live, upload, finished)));
   return withSkipWarning(planned, text, steps, isDifference ? [difference] : []);
+}
+
+/** Returns whether an unfinished restore of a backup can have left a stream. */
+export async function mayBeLeftover(
+  live: StreamInfo,
+  saved: SavedStream,
+  finished: FinishedRestores,
+): Promise<boolean> {
+  return !isOlderThanBackup(live, saved) && !(await finished.includes(live, backupTimeOf(saved)));
 }
 
 function warnOfTemporaryValues(planned: PlannedStream, live: StreamConfig): PlannedStream {
@@ -97,12 +111,12 @@ function warnOfTemporaryValues(planned: PlannedStream, live: StreamConfig): Plan
 }
 
 /** Returns the time of a backup in milliseconds since 1970, or else that of its last message. */
-function backupTimeOf({ source, summary }: PlannedUpload): number {
+function backupTimeOf({ source, summary }: SavedStream): number {
   return parseTimeMs(source.manifestEntry?.takenAt ?? summary.lastTime);
 }
 
 /** Returns whether a stream provably existed before its backup. A V1 upload keeps the creation time, so that proves nothing. */
-function isOlderThanBackup({ created }: StreamInfo, upload: PlannedUpload): boolean {
+function isOlderThanBackup({ created }: StreamInfo, upload: SavedStream): boolean {
   const isOriginal = created === upload.source.manifestEntry?.sample?.['created'];
   return upload.summary.format === 'v2' && (isOriginal || Date.parse(created) < backupTimeOf(upload));
 }
@@ -128,10 +142,10 @@ function withSkipWarning(
 }
 
 /** Returns the durable consumers that a restore creates after the upload, and that are missing or on hold. Most streams need no request. */
-async function listUnfinishedConsumers(
+export async function listUnfinishedConsumers(
   api: JetStreamApi,
   { config, state }: StreamInfo,
-  { source, summary }: PlannedUpload,
+  { source, summary }: SavedStream,
 ): Promise<string[]> {
   const late = source.missingConsumers.filter((each) => isUsersDurableConsumer(each.config) && !isOnHold(each.config));
   if (late.length === 0 || state.lastSeq < summary.lastSeq) return [];

@@ -31,7 +31,7 @@ import { chooseStreams } from './chooseStreams';
 import { EarlierOperations } from './effects/earlierOperations';
 import { ArchiveLookup } from './effects/archiveLookup';
 import { planDependents } from './effects/dependents';
-import { FinishedRestores } from './effects/finishedRestores';
+import { FinishedRestores, readKnownObservations } from './effects/finishedRestores';
 import { planOriginResets } from './effects/planOriginResets';
 import { withEmptyEndNote } from './effects/emptyEnd';
 import { listFollowedStreams, readFollowerEnds } from './effects/followerEnds';
@@ -246,7 +246,9 @@ async function createPlan(
     const checked = await planServerSpace(api, advised, request, listing.streams, ctx.signal);
     const streamsWithWarnings = await planDependents(api, checked, request, { staying, replaced });
     const run = [...(request.plannedEarlier ?? []), ...checked];
-    const finished = new FinishedRestores(request, identifyDeployment(api), manifest?.context);
+    const finished = new FinishedRestores(identifyDeployment(api), () =>
+      readKnownObservations(request, manifest?.context),
+    );
     const lookup = new ArchiveLookup(backup, pool, ctx);
     const planned = await inParallel(streamsWithWarnings, maxConcurrentApiRequests, async (stream) => {
       const live = replaced.get(stream.name);

@@ -2,11 +2,12 @@ import { BackupError, isBackupError } from '../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import { dryRunConsumer } from '../../../nats/api/dryRun';
-import { findBlockedRestoreSubject } from '../../../nats/api/findBlockedRestoreSubject';
+import { findBlockedRestoreSubjects } from '../../../nats/api/findBlockedRestoreSubjects';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import { numberOf, objectOf } from '../../../nats/api/replies';
 import { inParallel } from '../../../util/async/inParallel';
+import { missingPermissionsError } from '../checks/missingPermissionsError';
 import { rejectPlannedStream, type PlannedStream, type RestoreRequest } from './restorePlan';
 
 /**
@@ -27,24 +28,25 @@ export async function probeReplacements(
   return await inParallel(streams, maxConcurrentApiRequests, async (planned) => {
     if (planned.action !== 'replace' && planned.action !== 'merge') return planned;
     const live = existing.get(planned.name);
-    let error = await probePermissions(api, planned.name);
+    let error = await probePermissions(api, planned);
     if (shouldProbeConsumers && live !== undefined) error ??= await probeConsumerLimits(api, planned, live.config);
     return error === undefined ? planned : rejectPlannedStream(planned, error);
   });
 }
 
-async function probePermissions(api: JetStreamApi, stream: string): Promise<BackupError | undefined> {
+async function probePermissions(
+  api: JetStreamApi,
+  { name: stream, action }: PlannedStream,
+): Promise<BackupError | undefined> {
   // A read-only context can show a plan, but never runs it.
   if (api.connection.settings.readOnly === true) return undefined;
-  const blocked = await findBlockedRestoreSubject(api, stream);
+  const blocked = await findBlockedRestoreSubjects(api, stream);
   if (blocked === undefined) return undefined;
-  const subject = `"${blocked.subject}", which the restore and its rollback need`;
+  if (blocked.cause === 'denied')
+    return await missingPermissionsError(api, stream, action === 'merge' ? 'merged' : 'replaced');
   const text =
-    blocked.cause === 'denied'
-      ? `Stream ${stream} cannot be replaced, because the user has no permission to publish to ${subject}. ` +
-        'Ask for this permission, or use a context that has it.'
-      : `Stream ${stream} cannot be replaced, because no server receives requests to ${subject}. ` +
-        "Allow this subject on the leaf node connection, or connect directly to the stream's server.";
+    `Stream ${stream} cannot be replaced, because no server receives requests to "${blocked.subjects.join()}", which the restore and its rollback need. ` +
+    "Allow this subject on the leaf node connection, or connect directly to the stream's server.";
   return new BackupError('permissionDenied', text);
 }
 

@@ -172,7 +172,10 @@ export interface RestoreRequest {
   serverAwayMs?: number;
 }
 
-interface RepairFindings extends Pick<StreamRepair, 'isRecreated' | 'holdsOnlyCopies' | 'keptBackups'> {
+interface RepairFindings extends Pick<
+  StreamRepair,
+  'isRecreated' | 'holdsOnlyCopies' | 'keptBackups' | 'loss' | 'mismatch'
+> {
   /** `isProven` is present if an interrupted operation had accepted the mirror. */
   mirror?: RepairMirror & { isProven?: true };
 }

@@ -187,16 +187,13 @@ async function swap(
 }
 
 /** Returns the step that replaces a lost stream without its placement, unless the user has chosen that placement. */
-function listUnplacedRestores(
-  { name, lossEvidence }: PlannedStream,
-  { overrides }: Pick<RestoreRequest, 'overrides'>,
-): NextStep[] {
+function listUnplacedRestores({ name }: PlannedStream, { overrides }: Pick<RestoreRequest, 'overrides'>): NextStep[] {
   if (overrides.tags !== undefined || overrides.cluster !== undefined) return [];
   return [
     {
       ...createCorrectedStep(name, withoutPlacement),
       existing: 'replace',
-      ...(lossEvidence !== 'peersOffline' && { assumeLost: [name] }),
+      assumeLost: [name],
       goal: `restore ${name} on any server, without its placement`,
     },
   ];

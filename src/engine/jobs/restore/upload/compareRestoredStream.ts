@@ -1,3 +1,4 @@
+import { limitOf } from '../../../config/fields/streamLimits';
 import { isBackupError, type BackupError } from '../../../errors';
 import type { ConsumerInfo, ConsumerSnapshot, StreamConfig, StreamInfo, StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
@@ -24,6 +25,7 @@ import {
   findSkippingConsumers,
 } from './compareConsumers';
 import { countConsumedMessages, countNewerMissing, type RunRemovalsTask } from './countConsumedMessages';
+import { countSubjectEvictions } from './countSubjectEvictions';
 import { createRestoredInfoReader } from './createRestoredInfoReader';
 import { diffValues } from './diffValues';
 import { findConsumersPastBacklog, findWaitingConsumers } from './findWaitingConsumers';
@@ -98,6 +100,8 @@ export async function compareRestoredStream(
     rules: api.rules,
     relaxedLimits: reply.limits ?? [],
   };
+  if (ranges && mayEvictBySubject(upload, state))
+    stream.subjectEvictions = await countSubjectEvictions(api, upload, info, ranges, runTask);
   const compare = () => compareMessages(stream, expected, reply.state, state);
   // If the consumers cannot be listed, the archived ones still identify the failed jobs, but explain no removal.
   const shouldCount = consumers
@@ -159,7 +163,7 @@ async function readSettled(
     // Listing consumers waits 4 seconds for a consumer that has no leader yet, so compare the deadline with the start
     // of the read, not its end.
     startedAt = performance.now();
-    const info = await withQueueSequences(api, await readInfo(), upload);
+    const info = await withSequences(api, await readInfo(), upload);
     return await readConsumers(api, info, expected, upload, reply, restarts);
   };
   const isDone = ({ unsettled }: Reading) => {
@@ -173,14 +177,16 @@ async function readSettled(
   return await poll(read, { delayMs: 200, isDone });
 }
 
-/** Reads a queue again with the sequences of its messages, if it has removed some. */
-async function withQueueSequences(
-  api: JetStreamApi,
-  info: StreamInfo,
-  { config, summary }: PlannedUpload,
-): Promise<Reading['info']> {
+function mayEvictBySubject({ config, summary }: PlannedUpload, { lastSeq }: StreamState): boolean {
+  return lastSeq > summary.lastSeq && limitOf(config, 'max_msgs_per_subject') < Infinity;
+}
+
+/** Reads a stream again with the sequences of its messages, if its consumers or newer messages may have removed some. */
+async function withSequences(api: JetStreamApi, info: StreamInfo, upload: PlannedUpload): Promise<Reading['info']> {
+  const { config, summary } = upload;
   const { messages, lastSeq } = info.state;
-  if (!removesAckedMessages(config) || messages >= summary.messages + Number(lastSeq - summary.lastSeq)) return info;
+  const mayRemove = removesAckedMessages(config) || mayEvictBySubject(upload, info.state);
+  if (!mayRemove || messages >= summary.messages + Number(lastSeq - summary.lastSeq)) return info;
   const live = await readLiveSequences(api.connection, config.name);
   // A replica that is still catching up may have replied.
   return live.state.lastSeq < lastSeq ? info : live;

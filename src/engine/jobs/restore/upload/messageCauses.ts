@@ -20,6 +20,8 @@ export interface RestoredStream extends ArchiveWithLimits {
   rollups?: Rollups | undefined;
   /** Number of the messages that have arrived since the restore and no longer exist. Default: possibly all of them. */
   newerMissingCount?: number | undefined;
+  /** The result of `countSubjectEvictions`. Default: one for each new message. */
+  subjectEvictions?: number | undefined;
   /** The result of `countConsumedMessages`, for a queue. */
   consumed?: QueueRemovalCause | undefined;
 }
@@ -150,7 +152,7 @@ function mayDiscardNewMessages({ sent, summary }: RestoredStream): boolean {
 /** Returns the maximum number of additional messages that a limit removes because new messages have arrived. */
 function countEvictedMessages(
   { field, messages }: LimitRemoval,
-  { summary, sent }: RestoredStream,
+  { summary, sent, subjectEvictions }: RestoredStream,
   state: StreamState,
   newMessageCount: number,
 ) {
@@ -160,7 +162,7 @@ function countEvictedMessages(
     case 'max_msgs':
       return Math.max(0, archivedCount + newMessageCount - Number(sent.max_msgs)) - messages;
     case 'max_msgs_per_subject':
-      return newMessageCount;
+      return subjectEvictions ?? newMessageCount;
     case 'max_age':
       // New messages are younger than every archived message, so they can expire only if all archived messages have.
       return messages === archivedCount ? newMessageCount : 0;

@@ -3,6 +3,7 @@ import { createMessageFilter } from '../../../archive/messages/messageFilter';
 import { withWholeBatches } from '../../../archive/messages/withWholeBatches';
 import { MessageRecord } from '../../../archive/messages/messageSource';
 import type { MessageFilter, StreamConfig } from '../../../model';
+import type { PlannedEntry } from '../../../results/bucketResults';
 import type { MergeReport } from '../../../results/runResults';
 import { entryNounOf } from '../../../util/bucketNames';
 import { parseTimeToNanoseconds } from '../../../util/serverTime';
@@ -27,12 +28,14 @@ interface MergeOptions {
   /** The bucket's configuration in the backup. */
   config: StreamConfig;
   filter: MessageFilter;
+  /** Whether the bucket is the backed-up one after a rewind, so that no standby can have written its older values. */
+  isRewound: boolean;
 }
 
 /**
  * Plans the restore of the entries that have no message on the server, or only an older one, so that newer values and markers win. Also plans
- * the objects that have kept their metadata but lost chunks, as after a purge of the oldest messages. A deletion that the server
- * has lost is only reported, because the older value may be one that a standby wrote for itself.
+ * the objects that have kept their metadata but lost chunks, as after a purge of the oldest messages. The key of a rewound bucket
+ * gets its lost marker again. Any other lost deletion is only reported, because a standby may have written the older value for itself.
  */
 export async function planBucketMerge(
   backup: ArchivedBucket,
@@ -49,6 +52,7 @@ export async function planBucketMerge(
   let behindMarkers = 0;
   const supersededNames: string[] = [];
   const undeleted = new Set<string>();
+  const deletions: PlannedEntry[] = [];
   /** The server's revision of each entry to check, by name. */
   const candidates = new Map<string, bigint | undefined>();
   const known = { saved: new Map<string, HashedRevision>(), live: new Map<string, HashedRevision>() };
@@ -60,8 +64,10 @@ export async function planBucketMerge(
   const classify = (saved: HashedRevision, live: HashedRevision | undefined) => {
     const isSame = live !== undefined && haveSameContent(saved, live);
     if (saved.entry.state !== 'present') {
-      if (live?.entry.state === 'present' && writeTimeOf(live) < writeTimeOf(saved) && isSelected(saved))
-        undeleted.add(live.entry.name);
+      if (live?.entry.state !== 'present' || writeTimeOf(live) >= writeTimeOf(saved) || !isSelected(saved)) return;
+      const { name } = live.entry;
+      if (!options.isRewound || backup.bucket.kind !== 'kv') undeleted.add(name);
+      else deletions.push({ name, action: 'overwrite', backup: saved.entry, server: live.entry });
     } else if (hasExpired(saved, options.config) && hasExpired(saved, server.info.config)) {
       omitted.expired++;
     } else if (live !== undefined && !isSame && writeTimeOf(live) >= writeTimeOf(saved)) {
@@ -108,9 +114,10 @@ export async function planBucketMerge(
     supersededNames,
     // An object that is deleted under one of its IDs can be present under another.
     undeletedNames: [...undeleted].filter((name) => !candidates.has(name)),
+    ...(deletions.length > 0 && { deletedNames: deletions.map(({ name }) => name) }),
     redelivered: 0,
   };
-  return { entries, warnings, report };
+  return { entries: [...deletions, ...entries], warnings, report };
 }
 
 function createRevisionFilter(

@@ -167,9 +167,17 @@ export const ttlHeader = 'Nats-TTL';
  *
  * @param expected The entry's latest revision on the server, or 0 for none. The server rejects the write if it differs.
  */
-export function buildEntryHeaders({ headers, object }: Revision, config: StreamConfig, expected: bigint): Headers {
+export function buildEntryHeaders(
+  { entry, headers, object }: Revision,
+  config: StreamConfig,
+  expected: bigint,
+): Headers {
   const condition = ['Nats-Expected-Last-Subject-Sequence', String(expected)] as const;
   if (object !== undefined) return [['Nats-Rollup', 'sub'], condition];
+  // A marker of the server has only the server's headers, without which it would be an empty value.
+  if (entry.state === 'purged' && config['allow_rollup_hdrs'] === true)
+    return [['KV-Operation', 'PURGE'], ['Nats-Rollup', 'sub'], condition];
+  if (entry.state !== 'present') return [['KV-Operation', 'DEL'], condition];
   const isKept = (name: string) =>
     name === ttlHeader ? config['allow_msg_ttl'] === true : !/^Nats-/i.test(name) && name !== originalTimeHeader;
   return [...headers.filter(([name]) => isKept(name)), condition];

@@ -75,7 +75,12 @@ async function commitEntry({ target, saved, live }: EntryWrite, body: Uint8Array
     const latest = await server.readEntry({ id: saved.id });
     // A delete marker has the same body as an empty value.
     const isPresent = latest !== undefined && toRevision(server, latest).entry.state === 'present';
-    if (isPresent && latest.seq > expected && Buffer.compare(latest.body, body) === 0)
+    if (
+      latest &&
+      isPresent === (saved.entry.state === 'present') &&
+      latest.seq > expected &&
+      Buffer.compare(latest.body, body) === 0
+    )
       return { outcome: 'restored', revision: latest.seq };
     if (latest !== undefined && acknowledged !== undefined && acknowledged > expected && latest.seq > acknowledged) {
       const warning = `Another client has since changed the ${describeEntry(server, name)}.`;

@@ -31,6 +31,7 @@ import {
   readsFromOrigin,
 } from './restoredReaders';
 import { withFollowerWaits } from './withFollowerWaits';
+import { withLaterCopies } from './withLaterCopies';
 
 /** Maximum number of mirrors and sourcing streams that are reported individually. The rest are only counted. */
 const maxReportedDependents = 5;
@@ -51,9 +52,10 @@ interface PlannedOrigin extends PlannedStream {
 export async function planDependents(
   api: JetStreamApi,
   planned: readonly PlannedStream[],
-  { plannedEarlier = [], isRecreation, isTrial, existing }: RestoreRequest,
+  request: RestoreRequest,
   { staying: live, replaced }: { staying: readonly StreamInfo[]; replaced: ReadonlyMap<string, StreamInfo> },
 ): Promise<PlannedStream[]> {
+  const { plannedEarlier = [], isRecreation, isTrial, existing } = request;
   const earlierStreams = plannedEarlier.filter((each) => uploadsOf([each]).length > 0);
   const earlierUploads = uploadsOf(plannedEarlier);
   const currentUploads = uploadsOf(planned);
@@ -91,7 +93,11 @@ export async function planDependents(
       ...buildUnrestoredOriginWarnings(api.rules, upload, knownNames),
     ];
     if (liveWarnings.length === 0 || (stream.filtered?.dropped ?? 0) === 0)
-      return { ...stream, warnings: [...stream.warnings, ...liveWarnings, ...warnings] };
+      return withLaterCopies(
+        { ...stream, warnings: [...stream.warnings, ...liveWarnings, ...warnings] },
+        original ? [] : followers,
+        request,
+      );
     // Dropping messages is finished only when the streams that copied them have been dealt with too.
     const nextSteps = [...(stream.nextSteps ?? []), ...liveWarnings];
     return { ...stream, warnings: [...liveWarnings, ...stream.warnings, ...warnings], nextSteps };

@@ -10,11 +10,10 @@ import type { RestoreRequest } from '../restorePlan';
 export class FinishedRestores {
   private byStream: Promise<Map<string, StreamObservation[]>> | undefined;
 
-  /** @param backedUpContext The context that took the backup. A restore is recorded there too. */
+  /** @param readObservations Returns the records of the catalog. */
   constructor(
-    private readonly request: RestoreRequest,
     private readonly target: Deployment,
-    private readonly backedUpContext = request.settings.context,
+    private readonly readObservations: () => Promise<StreamObservation[]> | StreamObservation[],
   ) {}
 
   /**
@@ -29,16 +28,26 @@ export class FinishedRestores {
     );
   }
 
-  /** Treats a location that cannot be read as one without records. */
   private async read(): Promise<Map<string, StreamObservation[]>> {
-    const { safetyFolder, otherLocations = [], settings } = this.request;
-    const contexts = [...new Set([settings.context, this.backedUpContext])];
-    const reads = [...new Set([safetyFolder ?? [], otherLocations].flat())].flatMap((location) =>
-      contexts.map((context) => readHistory(contextFolderIn(location, context), context).catch(() => undefined)),
+    const finished = (await this.readObservations()).filter(
+      ({ isRestored, merge, target }) => (isRestored ?? merge) && mayBeSameDeployment(this.target, target),
     );
-    const finished = (await Promise.all(reads))
-      .flatMap((log) => log?.observations ?? [])
-      .filter(({ isRestored, merge, target }) => (isRestored ?? merge) && mayBeSameDeployment(this.target, target));
     return Map.groupBy(finished, ({ stream }) => stream);
   }
+}
+
+/**
+ * Reads the records in the locations of a restore. Treats a location that cannot be read as one without records.
+ *
+ * @param backedUpContext The context that took the backup. A restore is recorded there too.
+ */
+export async function readKnownObservations(
+  { safetyFolder, otherLocations = [], settings }: RestoreRequest,
+  backedUpContext = settings.context,
+): Promise<StreamObservation[]> {
+  const contexts = [...new Set([settings.context, backedUpContext])];
+  const reads = [...new Set([safetyFolder ?? [], otherLocations].flat())].flatMap((location) =>
+    contexts.map((context) => readHistory(contextFolderIn(location, context), context).catch(() => undefined)),
+  );
+  return (await Promise.all(reads)).flatMap((log) => log?.observations ?? []);
 }

@@ -4,8 +4,8 @@ import type { ConsumerEffect } from '../../../../archive/merge/mergedConsumer';
 import type { SourceStream } from '../../../../backupSet/read/source';
 import { withOverrides } from '../../../../config/fields/overrides';
 import type { ArchiveSummary, Bucket } from '../../../../model';
-import type { Advice, NextStep } from '../../../../nextStep';
-import type { MergeReport } from '../../../../results/runResults';
+import type { NextStep } from '../../../../nextStep';
+import type { MergeReport, RestoreAdvice } from '../../../../results/runResults';
 import type { MergeTaskResult } from '../../../../transfer/threads/mergeTask';
 import { countSequences } from '../../../../util/sequenceRanges';
 import { countOf, groupDigits, joinFirstNames, joinNames } from '../../../../util/text/format';
@@ -26,8 +26,8 @@ const renumberingEffects =
 const laterRepeats = 'If more messages arrive before the merge, those consumers can receive all newer messages again.';
 
 /** Returns the effect of a merge as a phrase, such as "brings back 200 messages and keeps 470". */
-export function describeMerge({ unit, returned, kept }: MergeReport): string {
-  const gain = `brings back ${countOf(returned, unit)}`;
+export function describeMerge({ unit, returned, kept, deletedNames }: MergeReport): string {
+  const gain = `brings back ${countOf(returned, unit)}${deletedNames ? `, deletes ${groupDigits(deletedNames.length)} again` : ''}`;
   if (unit !== 'message') return `${gain} and keeps all newer values`;
   return kept === 0 ? gain : `${gain} and keeps the ${kept === 1 ? 'one' : groupDigits(kept)} on the server`;
 }
@@ -70,6 +70,10 @@ function describeGap({ first, last, messages }: NonNullable<MergeReport['gap']>)
 function describeSuperseded(report: MergeReport): PlanNote[] {
   const count = countSuperseded(report);
   if (count === 0) return [];
+  if (report.unit === 'message' && report.supersededKeys === undefined) {
+    const text = `The merge leaves out ${countOf(count, 'message')} that a newer one supersedes.`;
+    return [{ kind: 'superseded', text }];
+  }
   const names = (report.supersededNames ?? []).map((name) => JSON.stringify(name));
   const entries =
     names.length === 0
@@ -155,7 +159,8 @@ function listAfter(opening: string, names: readonly string[]): string[] {
 
 /** Returns the plan's warnings for the merge of a bucket. */
 export function describeBucketMerge({ report, entries = [] }: PlannedMerge): PlanWarning[] {
-  const { unit, returned } = report;
+  const { unit, returned, deletedNames = [] } = report;
+  const overwritten = entries.filter(({ action, backup }) => action === 'overwrite' && backup?.state === 'present');
   const effect =
     `The ${unit}s return as new revisions, without their history. That includes any that were removed on purpose and have ` +
     'no marker. If the bucket was recreated, restart its watchers.';
@@ -165,15 +170,30 @@ export function describeBucketMerge({ report, entries = [] }: PlannedMerge): Pla
     ...(returned > 0 ? [{ kind: 'newRevisions' as const, text: effect }] : []),
     ...listAfter(
       `These ${unit}s are older or damaged on the server, and are saved and then overwritten`,
-      entries.filter(({ action }) => action === 'overwrite').map(({ name }) => JSON.stringify(name)),
+      overwritten.map(({ name }) => JSON.stringify(name)),
+    ).map((text): PlanNote => ({ kind: 'overwritten', text })),
+    ...listAfter(
+      'These keys are deleted in the backup but readable on the server, and are saved and then deleted again',
+      deletedNames.map((name) => JSON.stringify(name)),
     ).map((text): PlanNote => ({ kind: 'overwritten', text })),
     ...(errors.length > 0 ? [rejection] : []),
     ...listOmissions(report),
   ];
 }
 
+/** Returns a sentence about the keys that a repair has deleted again, if there are any. */
+export function describeRepeatedDeletions({ deletedNames = [] }: MergeReport): string[] {
+  return listAfter(
+    'These keys were deleted again, as in the backup',
+    deletedNames.map((name) => JSON.stringify(name)),
+  );
+}
+
 /** Names the entries whose deletion a bucket has lost, with the steps that delete its keys again. */
-export function adviseOnUndeleted({ name: bucket }: Bucket, { unit, undeletedNames = [] }: MergeReport): Advice[] {
+export function adviseOnUndeleted(
+  { name: bucket }: Bucket,
+  { unit, undeletedNames = [] }: MergeReport,
+): RestoreAdvice[] {
   if (undeletedNames.length === 0) return [];
   const names = joinFirstNames(
     undeletedNames.map((name) => JSON.stringify(name)),
@@ -184,7 +204,7 @@ export function adviseOnUndeleted({ name: bucket }: Bucket, { unit, undeletedNam
       ? `The ${unit} ${names} is deleted in the backup, but stays readable with an older value until you delete it.`
       : `The ${unit}s ${names} are deleted in the backup, but stay readable with older values until you delete them.`;
   const keys = unit === 'key' && /^[\w-]+$/.test(bucket) ? undeletedNames.filter((key) => /^[\w=./-]+$/.test(key)) : [];
-  return [{ text, steps: keys.map((key): NextStep => ({ kind: 'deleteKey', bucket, key })) }];
+  return [{ text, isIncomplete: true, steps: keys.map((key): NextStep => ({ kind: 'deleteKey', bucket, key })) }];
 }
 
 /** Returns warnings about the options that have no effect on a merge without an upload. */

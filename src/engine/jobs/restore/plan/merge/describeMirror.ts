@@ -1,7 +1,9 @@
+import { BackupError, type PlainError } from '../../../../errors';
 import type { NextStep } from '../../../../nextStep';
 import type { MirrorReport, RestoreAdvice } from '../../../../results/runResults';
 import { countOf, joinFirstNames, withFinalPeriod } from '../../../../util/text/format';
 import type { PlanWarning } from '../../../run/planNotes';
+import { createMirrorMergeStep } from '../effects/withLaterCopies';
 import { listDurableConsumers, mirrorReportOf, type PlannedStream } from '../restorePlan';
 
 /** The reasons for leaving a mirror out, as clauses that continue "because". */
@@ -14,39 +16,48 @@ export const mirrorObstacles = {
   noSharedMessage: 'no shared message shows that it has copied this stream',
 } as const;
 
-/** A mirror that is left out by a rule, or because of an error. `cause` has whole sentences. */
+/** A mirror that is left out by a rule, or because of an error. */
 export type UnusedMirror = {
   name: string;
   /** JSON text with the limits under which its messages would fit. */
   config?: string;
   /** True if the server cannot take a snapshot of it, so that a requested merge would fail too. */
   isUnsupported?: boolean;
-} & ({ obstacle: keyof typeof mirrorObstacles } | { cause: string });
+} & ({ obstacle: keyof typeof mirrorObstacles } | { cause: PlainError });
 
 /** Names a mirror whose later messages do not return, with the merge that can still bring them back. */
 export function adviseOnUnusedMirror(stream: string, mirror: UnusedMirror, source: string): RestoreAdvice {
   const { name, config, isUnsupported } = mirror;
-  const goal = `merge the later messages of ${name} into ${stream}`;
-  const steps: NextStep[] = [
-    {
-      kind: 'restore',
-      source,
-      streams: [stream],
-      existing: 'merge',
-      fromMirror: name,
-      ...(config && { config }),
-      goal,
-    },
-  ];
+  const steps = [createMirrorMergeStep(stream, name, source, config)];
   const opening = `Mirror ${name} may have later messages than the backup. They do not return`;
   if ('cause' in mirror)
     return {
-      text: `${opening}. ${withFinalPeriod(mirror.cause)}`,
+      text: `${opening}. ${withFinalPeriod(mirror.cause.message)}`,
       ...(!isUnsupported && { steps }),
       isIncomplete: true,
     };
   const canRequest = mirror.obstacle === 'changed' || mirror.obstacle === 'noSharedMessage';
   return { text: `${opening}, because ${mirrorObstacles[mirror.obstacle]}.`, ...(canRequest && { steps }) };
+}
+
+/** Returns the error for a stream that is left as it is, because its mirror may be readable in another attempt. */
+export function postponedByMirrorError(
+  stream: string,
+  { name, cause }: { name: string; cause: PlainError },
+  source: string,
+): BackupError {
+  const text = `Stream ${stream} was not repaired, because it would lack the later messages of its mirror ${name}. ${withFinalPeriod(cause.message)}`;
+  const steps: NextStep[] = [
+    { kind: 'repair', streams: [stream], goal: `repair ${stream} once you have removed the cause` },
+    {
+      kind: 'restore',
+      source,
+      streams: [stream],
+      existing: 'merge',
+      goal: `restore ${stream} without the messages of its mirror`,
+    },
+  ];
+  return new BackupError(cause.code, text, { steps });
 }
 
 /** Returns the sentences about the messages that return from a mirror. */

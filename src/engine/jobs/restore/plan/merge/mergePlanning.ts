@@ -13,7 +13,7 @@ import { RunMeter } from '../../../run/runMeter';
 import { chainBytesOf } from '../../../source/fetchArchives';
 import type { OpenedBackup } from '../../../source/openBackup';
 import { isSmallSource } from '../../rewrite/rewriteArchive';
-import type { ReadableSource, RestoreRequest } from '../restorePlan';
+import type { PlannedMerge, RestoreRequest } from '../restorePlan';
 
 /** The plan that a merge is a part of. */
 export interface MergePlanning {
@@ -50,18 +50,20 @@ export async function runMergeTask<Task extends TransferTask>(
 
 /** Plans the entries that a bucket lacks. Call it while `backup` is in use. */
 export async function findMissingEntries(
-  { settings, filter = {} }: Pick<RestoreRequest, 'settings' | 'filter'>,
+  { settings, filter = {}, repairs }: Pick<RestoreRequest, 'settings' | 'filter' | 'repairs'>,
   { backup, pool }: Pick<MergePlanning, 'backup' | 'pool'>,
-  source: ReadableSource,
+  { source, live }: Pick<PlannedMerge, 'source' | 'live'>,
   bucket: Bucket,
   ctx: OperationContext,
 ): Promise<BucketResultsByKind['planBucketMerge']> {
   const { name: stream, config } = source;
   const from = await fetchBucketArchive(backup, source, ctx);
   const server = { settings, force: false };
+  const { loss, mismatch } = repairs?.get(stream) ?? {};
+  const isRewound = loss !== undefined && !mismatch && live.created === source.manifestEntry?.sample?.['created'];
   return await runMergeTask(
     pool,
-    { kind: 'planBucketMerge', stream, bucket, from, server, config, filter },
+    { kind: 'planBucketMerge', stream, bucket, from, server, config, filter, isRewound },
     source,
     ctx,
   );

@@ -2,13 +2,19 @@ import { rename } from 'node:fs/promises';
 import { inspectSource } from '../../../../backupSet/read/inspectSource';
 import type { SourceStream } from '../../../../backupSet/read/source';
 import { originStreamNamesOf } from '../../../../config/names/origins';
-import { BackupError, isCancelled, isDamageCode, messageOf, type ErrorCode } from '../../../../errors';
-import type { StreamConfig } from '../../../../model';
+import {
+  BackupError,
+  isCancelled,
+  isDamageCode,
+  toPlainError,
+  type ErrorCode,
+  type PlainError,
+} from '../../../../errors';
 import { bigintOf } from '../../../../nats/api/replies';
 import { optionName } from '../../../../util/userTerms';
-import { findMergeObstacle } from '../../../repairPlan/findMergeObstacle';
-import { findMirrorObstacle } from '../../../repairPlan/selectMirror';
+import { canContinueFromMirror, findMirrorObstacle } from '../../../repairPlan/selectMirror';
 import type { OperationContext } from '../../../run/operationContext';
+import { isOutage } from '../../../server/outages';
 import { withApi } from '../../../server/withApi';
 import type { OpenedBackup } from '../../../source/openBackup';
 import { resolveNextSequence, type NextSequence } from '../../rewrite/nextSequence';
@@ -22,16 +28,23 @@ import {
   type RestorePlan,
   type RestoreRequest,
 } from '../restorePlan';
-import { adviseOnUnusedMirror, describeRestoredTail, mirrorObstacles, type UnusedMirror } from './describeMirror';
+import {
+  adviseOnUnusedMirror,
+  describeRestoredTail,
+  mirrorObstacles,
+  postponedByMirrorError,
+  type UnusedMirror,
+} from './describeMirror';
 import { withPlanningBackup } from './withPlanningBackup';
 import { toMergedArchive } from './writeMergedArchive';
 
-/** The server cannot take a snapshot of a mirror, such as one in memory before 2.15. */
-class UnsupportedMirrorError extends BackupError {}
+/** A mirror cannot be backed up. With the code `notSupported`, the server cannot take its snapshot, as of one in memory before 2.15. */
+class MirrorBackupError extends BackupError {}
 
 /**
  * Plans a restore with a temporary backup of each mirror that the request names. A mirror that cannot be used keeps no stream
- * from being repaired, unless the user has requested it.
+ * from being repaired, unless the user has requested it or the cause can pass. A repair would close the loss, so that its repeat
+ * would no longer read the mirror.
  *
  * @throws BackupError `invalidOption` if a requested mirror does not fit the backup; an error of `createPlan`.
  */
@@ -55,7 +68,7 @@ export async function planWithMirrors(
     for (const { name, mirror, error } of refusals) {
       mirrors.delete(name);
       const config = error.steps?.find((step) => step.kind === 'restore')?.config;
-      unused.set(name, { name: mirror, cause: error.message, ...(config && { config }) });
+      unused.set(name, { name: mirror, cause: error, ...(config && { config }) });
     }
     plan = await createPlan({ ...request, mirrors });
   }
@@ -63,9 +76,15 @@ export async function planWithMirrors(
     const { name = '', doubt } = mirrorReportOf(planned) ?? {};
     const mirror = doubt ? { name, obstacle: doubt } : unused.get(planned.name);
     if (planned.action === 'refused') return planned;
+    if (mirror && 'cause' in mirror && canPass(mirror.cause))
+      return rejectPlannedStream(planned, postponedByMirrorError(planned.name, mirror, backup.path));
     return mirror ? withAdvice(planned, adviseOnUnusedMirror(planned.name, mirror, backup.path)) : withTail(planned);
   };
   return { ...plan, streams: plan.streams.map(advise) };
+}
+
+function canPass(error: PlainError): boolean {
+  return isOutage(error) || ['diskFull', 'fileAccess', 'outOfResources'].includes(error.code);
 }
 
 /** Returns a stream whose plan can be discarded while a later plan still needs the backup of its mirror. */
@@ -93,11 +112,17 @@ async function backUpMirrors(
     if (name === undefined) continue;
     const saved = await findSavedStream(backup, stream, request.streams, ctx.signal);
     try {
-      if (obstacle || !canContinue(saved?.config)) unused.set(stream, { name, obstacle: obstacle ?? 'unmergeable' });
+      if (obstacle || !canContinueFromMirror(saved?.config))
+        unused.set(stream, { name, obstacle: obstacle ?? 'unmergeable' });
       else mirrors.set(stream, await backUpMirror(request, name, !isProven, backup, ctx));
     } catch (error) {
       if (isCancelled(error)) throw error;
-      unused.set(stream, { name, cause: messageOf(error), isUnsupported: error instanceof UnsupportedMirrorError });
+      const cause = toPlainError(error);
+      unused.set(stream, {
+        name,
+        cause,
+        isUnsupported: error instanceof MirrorBackupError && cause.code === 'notSupported',
+      });
     }
   }
   return { mirrors, unused };
@@ -112,13 +137,6 @@ async function findSavedStream(
   return (await backup.inspect(selected, signal)).streams.find((each) => each.name === name);
 }
 
-/** A queue's finished jobs would return, and a follower would skip the messages that its mirror lacks. */
-function canContinue(origin: StreamConfig | undefined): boolean {
-  return (
-    origin === undefined || ((origin.retention ?? 'limits') === 'limits' && findMergeObstacle(origin) === undefined)
-  );
-}
-
 /** Takes a temporary backup of a mirror. Its archive belongs to `owner`. */
 async function backUpMirror(
   { settings, nextSequence }: RestoreRequest,
@@ -127,11 +145,8 @@ async function backUpMirror(
   owner: OpenedBackup,
   ctx: OperationContext,
 ): Promise<MirrorBackup> {
-  const refuse = (cause: string, code?: ErrorCode) =>
-    new (code === 'notSupported' ? UnsupportedMirrorError : BackupError)(
-      'notSupported',
-      `Mirror ${stream} cannot be backed up. ${cause}`,
-    );
+  const refuse = (cause: string, code: ErrorCode = 'serverError') =>
+    new MirrorBackupError(code, `Mirror ${stream} cannot be backed up. ${cause}`);
   return await withPlanningBackup({ settings, stream, refuse }, ctx, async (folder) => {
     const [saved] = (await inspectSource(folder, ctx.signal)).streams;
     if (saved === undefined) throw refuse('The server cannot take a snapshot of it.');
@@ -192,7 +207,7 @@ async function findRequestedOrigin(
     if (saved === undefined || request.streams?.some((each) => each !== origin))
       throw unusableMirrorError(name, `it mirrors ${origin}. Select only that stream, from a backup that has it`);
     const configs = [saved.config, (await api.findStream(origin))?.config];
-    const obstacle = findMirrorObstacle(mirror) ?? (configs.every(canContinue) ? undefined : 'unmergeable');
+    const obstacle = findMirrorObstacle(mirror) ?? (configs.every(canContinueFromMirror) ? undefined : 'unmergeable');
     if (obstacle) throw unusableMirrorError(name, mirrorObstacles[obstacle]);
     return origin;
   });

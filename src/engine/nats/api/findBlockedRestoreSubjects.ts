@@ -1,33 +1,33 @@
-import { setImmediate } from 'node:timers/promises';
 import { poll } from '../../util/async/retry';
 import { generateUnusedName } from '../connection/readOnly';
 import { toNatsError } from '../connection/requestErrors';
 import type { ServerConnection } from '../connection/serverConnection';
-import { parseSubject, withoutDomain } from '../connection/subject';
+import { parseSubject } from '../connection/subject';
 import { requestExpectingRejection } from './apiRequest';
 import type { JetStreamApi } from './jetstreamApi';
+import { listDeniedSubjects } from './listDeniedSubjects';
 
 /** Number of restore requests without responders that show a filter on the route instead of a short outage. */
 const maxAttempts = 3;
 const attemptDelayMs = 100;
 
-/** A subject that a restore needs, but cannot use. */
-interface BlockedSubject {
-  subject: string;
-  /** `denied`: the user may not publish to it. `withheld`: it reaches no server, although other requests do. */
+/** The subjects that a restore needs, but cannot use. */
+interface BlockedSubjects {
+  subjects: string[];
+  /** `denied`: the user may not publish to them. `withheld`: they reach no server, although other requests do. */
   cause: 'denied' | 'withheld';
 }
 
 /**
- * Returns a subject that the restore of a stream provably cannot use. Changes nothing. It cannot detect a route that withholds
+ * Returns the subjects that the restore of a stream provably cannot use. Changes nothing. It cannot detect a route that withholds
  * only the chunks, because they have a receiver only during a restore, and a trial restore leaves a stream in a cluster.
  *
  * @throws BackupError `cancelled`, `connectionLost`
  */
-export async function findBlockedRestoreSubject(
+export async function findBlockedRestoreSubjects(
   { connection }: JetStreamApi,
   stream: string,
-): Promise<BlockedSubject | undefined> {
+): Promise<BlockedSubjects | undefined> {
   let attemptsLeft = maxAttempts;
   const probe = async () => {
     const blocked = await sendEmptyRestore(connection, stream);
@@ -39,35 +39,23 @@ export async function findBlockedRestoreSubject(
   });
 }
 
-/**
- * Sends an empty restore request, which every server rejects, and an empty chunk for an upload that does not exist. The
- * connected server reports a denial or "no responders" before it answers a ping, so the reply itself is not awaited.
- */
-async function sendEmptyRestore(connection: ServerConnection, stream: string): Promise<BlockedSubject | undefined> {
+/** Sends an empty restore request, which every server rejects, and an empty chunk for an upload that does not exist. */
+async function sendEmptyRestore(connection: ServerConnection, stream: string): Promise<BlockedSubjects | undefined> {
   const operation = `Checking the permissions to restore stream ${stream}`;
   const request = connection.apiSubject('STREAM', 'RESTORE', stream);
   const uploadPrefix = `$JS.SNAPSHOT.RESTORE.${stream}`;
   const chunk = parseSubject(`${uploadPrefix}.${generateUnusedName()}`);
-  const denied = new Set<string>();
-  let withheld: BlockedSubject | undefined;
-  const stopListening = connection.onPermissionError((_, subject) => denied.add(subject));
-  try {
+  let withheld: BlockedSubjects | undefined;
+  // The connected server also reports "no responders" before it answers a ping.
+  const denied = await listDeniedSubjects(connection, [request, chunk], (subject) => {
+    if (subject === chunk) return connection.publish(chunk, '', connection.newInbox());
     connection.request(request).catch((error: unknown) => {
       if (toNatsError(error, operation).code === 'jetStreamNotEnabled')
-        withheld = { subject: request, cause: 'withheld' };
+        withheld = { subjects: [request], cause: 'withheld' };
     });
-    connection.publish(chunk, '', connection.newInbox());
-    await connection.flush();
-    // The errors have arrived, but the client passes them on through an asynchronous iterator.
-    await setImmediate();
-  } catch (error) {
-    throw toNatsError(error, operation, connection.lostReason);
-  } finally {
-    stopListening();
-  }
-  const subject = [request, withoutDomain(request)].find((each) => denied.has(each));
-  if (subject !== undefined) return { subject, cause: 'denied' };
-  return denied.has(chunk) ? { subject: `${uploadPrefix}.>`, cause: 'denied' } : withheld;
+  });
+  const subjects = denied.map((each) => (each === chunk ? `${uploadPrefix}.>` : each));
+  return subjects.length > 0 ? { subjects, cause: 'denied' } : withheld;
 }
 
 /** Returns whether a server replies to a request for a stream's information, even with an error. */
