@@ -98,9 +98,7 @@ export async function approvePlan(invocation: Invocation, plan: PlanToApprove, s
     ([kind, all]) => effectTexts[kind].total?.(countOf(new Set(all.map(({ stream }) => stream)).size, 'stream')) ?? [],
   );
   const hasUnusualName = missing.includes(undefined);
-  const advice = hasUnusualName
-    ? 'The plan needs --yes, and --confirm for each such stream.'
-    : `To proceed, add ${missing.join(' ')}`;
+  const advice = hasUnusualName ? 'The plan needs a confirmation.' : `To proceed, add ${missing.join(' ')}`;
   const text = ['Nothing was changed.', ...totals, ...wildcardNote, advice].join(' ');
   const confirmed = [...confirm.filter((name) => name !== '*'), ...unconfirmed];
   const isRepeated = hasUnusualName || (invocation.command === 'restore' && unconfirmed.length > 0);

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { collectSteps, type NextStep } from '../engine';
+import { collectSteps, findEntryDeletion, type NextStep } from '../engine';
 import { asOfTimeOf, countOf, joinNames, ShellCommand } from '../engine/helpers';
 import { commandTable, fileSelection, placement, recipients } from './commandTable';
 import { formatApplyFlags, keepKeys, repeatCommand, repeatWithoutBackup } from './formatApplyFlags';
@@ -90,7 +90,7 @@ function toLines(separate: readonly FormattedStep[]): Line[] {
   const steps = joinResolutions(separate);
   const lines = steps
     // The many keys of a bucket must not displace the other commands.
-    .toSorted((a, b) => Number(a.kind === 'deleteKey') - Number(b.kind === 'deleteKey'))
+    .toSorted((a, b) => Number('bucket' in a) - Number('bucket' in b))
     .slice(0, maxPrintedSteps)
     .flatMap(({ goal, command }, index, printed) => [
       ...(printed[index - 1]?.goal === goal ? [] : [`To ${goal}, run:`]),
@@ -243,10 +243,10 @@ function toCommand(
     case 'resetConsumer':
       return { goal: 'reset the consumer', subcommand: 'request', operands: [step.subject, `{"seq":${step.seq}}`] };
     case 'deleteKey':
+    case 'deleteObject':
       return {
-        goal: `delete the keys of ${step.bucket} that are deleted in its backup`,
-        subcommand: 'kv del --force',
-        operands: [step.bucket, step.key],
+        goal: `delete the entries of ${step.bucket} that are deleted in its backup`,
+        ...findEntryDeletion(step)!,
       };
     case 'salvage':
       return {

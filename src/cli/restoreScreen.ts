@@ -153,7 +153,11 @@ function describeRemovals(rows: readonly OutlineRow[]): string {
     deleted > 0 && `This deletes ${countOf(deleted, 'existing stream')}.`,
     trimmed > 0 && `Limits remove messages of ${countOf(trimmed, 'stream')}.`,
   ];
-  return sentences.filter(Boolean).join(' ') || 'No existing message is removed.';
+  const overwrites = rows.some(({ planned }) => planned.merge?.entries?.some(({ action }) => action === 'overwrite'));
+  return (
+    sentences.filter(Boolean).join(' ') ||
+    (overwrites ? 'Only saved values are overwritten.' : 'No existing message is removed.')
+  );
 }
 
 function describeSafetyBackups(streams: RestoreResult['streams']): string[] {

@@ -33,6 +33,8 @@ type StepAction =
   | { kind: 'restoreEntries'; stream: string; source?: string; keys?: string[] }
   /** Deletes a key with the NATS CLI. Both names contain only the characters that it accepts. */
   | { kind: 'deleteKey'; bucket: string; key: string }
+  /** Deletes an object with the NATS CLI. */
+  | { kind: 'deleteObject'; bucket: string; name: string }
   /** Moves the consumer of a follower back with a request of the NATS CLI, whose own command for that needs more permissions. */
   | { kind: 'resetConsumer'; subject: string; seq: string }
   /** Resolves an interrupted operation. `location` is the folder with its record, if that is known. */
@@ -177,6 +179,14 @@ export function collectSteps(items: readonly StepHolder[]): NextStep[] {
     const streams = useful.flatMap((each) => ('replicas' in each && keyOf(each) === key && each.streams) || []);
     return { ...step, streams: [...new Set(streams)] };
   });
+}
+
+/** Returns the subcommand and the operands of the NATS CLI for a step that deletes an entry of a bucket. */
+export function findEntryDeletion(step: NextStep): { subcommand: string; operands: string[] } | undefined {
+  if (step.kind === 'deleteKey') return { subcommand: 'kv del --force', operands: [step.bucket, step.key] };
+  return step.kind === 'deleteObject'
+    ? { subcommand: 'object del --force', operands: [step.bucket, step.name] }
+    : undefined;
 }
 
 /** Returns the step that repairs the lost streams of a selection. */

@@ -61,6 +61,7 @@ export function toStepButtons(steps: readonly NextStep[], context?: string): Ste
   const runnable = steps.filter(
     (step) =>
       step.kind !== 'deleteKey' &&
+      step.kind !== 'deleteObject' &&
       step.kind !== 'resetConsumer' &&
       step.kind !== 'repeatWithoutBackup' &&
       step.kind !== 'repeatConfirmed',
@@ -98,7 +99,10 @@ function toButton(command: StepCommand, context: string | undefined, step?: Next
 }
 
 function toCommand(
-  step: Exclude<NextStep, { kind: 'deleteKey' | 'resetConsumer' | 'repeatWithoutBackup' | 'repeatConfirmed' }>,
+  step: Exclude<
+    NextStep,
+    { kind: 'deleteKey' | 'deleteObject' | 'resetConsumer' | 'repeatWithoutBackup' | 'repeatConfirmed' }
+  >,
   context: string | undefined,
 ): StepCommand {
   const select = (streams: readonly string[] | undefined) => streams?.map((stream) => ({ stream })) ?? [{}];

@@ -5,7 +5,8 @@ import { useLossSite } from '../../support/cli/useLossSite';
 import { containsPlaintext, plaintextMarker } from '../../support/encryption/plaintextSpy';
 import { testKey } from '../../support/encryption/testKeys';
 import { startRelay } from '../../support/servers/network/relay';
-import { natsServerPath, newestVersion } from '../../support/servers/tools';
+import { natsServerPath, natsServerVersions, newestVersion } from '../../support/servers/tools';
+import { createNumberedStream } from '../../support/streams/consumerClients';
 import { withClient } from '../../support/streams/sampleStreams';
 
 describe('a stream with encrypted backups', () => {
@@ -88,5 +89,18 @@ describe('a stream with encrypted backups', () => {
     await ended.finally(() => relay.cut());
     assert.match(listed, /^jetstream-backup backup --user job /);
     assert.doesNotMatch(listed, /hunter2/);
+  });
+});
+
+describe('the drill of an encrypted backup of nats-server 2.9 on a newer server', () => {
+  const site = useLossSite();
+
+  it('passes with an emptied stream, whose last sequence an encrypted store would lose', async () => {
+    await site.startServer({ version: natsServerVersions[0] ?? '' });
+    await createNumberedStream(site.url(), 'JOBS', 3);
+    await withClient(site.url(), (_, jsm) => jsm.streams.purge('JOBS'));
+    await site.run(0, 'backup', '--recipient', testKey.recipient);
+    writeFileSync(site.folder('key'), testKey.identity, { mode: 0o600 });
+    await site.run(0, 'drill', '--identity', 'key', '--server-binary', natsServerPath(newestVersion));
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { cpSync, rmSync } from 'node:fs';
-import type { KV } from 'nats';
+import type { KV, ObjectStore } from 'nats';
 import type { RepairResult } from '../../../src/engine';
 import { useLossSite } from '../../support/cli/useLossSite';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
@@ -54,6 +54,20 @@ for (const version of natsServerVersions)
         assert.deepEqual(await readEntries(), ['token', 'token', 'PURGE']);
       });
 
+    it('gets its markers back from a repair that follows a plain merge', async () => {
+      await rollBack();
+      await site.run(3, 'restore', '--stream', 'KV_TOKENS', '--existing', 'merge', '--yes');
+      await site.run(0, ...repair);
+      assert.deepEqual(await readEntries(), ['token', 'DEL', 'PURGE']);
+    });
+
+    it(`keeps its values at another address, where it may be a standby${quick}`, async () => {
+      await rollBack();
+      await site.selectLink();
+      assert.match(await site.print(3, ...repair), /stay readable/);
+      assert.deepEqual(await readEntries(), ['token', 'token', 'token']);
+    });
+
     it('keeps a value that a client writes during the repair', async () => {
       await rollBack();
       let write: Promise<unknown> | undefined;
@@ -78,3 +92,28 @@ for (const version of natsServerVersions)
       await site.run(0, ...merge);
     });
   });
+
+describe('an object store that a disk snapshot has rolled back to before a deletion', () => {
+  const site = useLossSite();
+  const withStore = <T>(body: (store: ObjectStore) => Promise<T>) =>
+    withClient(site.url(), async (nc) => await body(await nc.jetstream().views.os('FILES')));
+
+  it('keeps every repair incomplete until its printed deletion has run', async () => {
+    await site.startServer({ version: newestVersion });
+    for (const name of ['kept', '-revoked']) await withStore((store) => store.putBlob({ name }, Buffer.from('x')));
+    await site.restart((store) => cpSync(store, site.folder('volume'), { recursive: true }));
+    await withStore((store) => store.delete('-revoked'));
+    await site.run(0, 'backup');
+    await site.restart((store) => {
+      rmSync(store, { recursive: true });
+      cpSync(site.folder('volume'), store, { recursive: true });
+    });
+    await site.run(3, 'repair', '--yes');
+    const [, command = ''] = /^ +nats (.+)$/m.exec(await site.print(3, 'repair', '--yes')) ?? [];
+    await runNatsCliOrThrow(command.split(' '), { configHome: site.folder('.config') });
+    await site.run(0, 'repair', '--yes');
+    assert.deepEqual(await withStore(async (store) => (await store.list()).map(({ name }) => name)), ['kept']);
+    await site.run(0, 'backup');
+    await site.run(0, 'status');
+  });
+});

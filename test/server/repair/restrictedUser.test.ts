@@ -32,7 +32,7 @@ describe('a run that lacks several things @quick', () => {
     const output = await site.print(3, 'repair', '--yes', '--confirm', '*', ...asJob);
     for (const verb of ['CREATE', 'UPDATE', 'DELETE', 'RESTORE'])
       assert.ok(output.includes(`STREAM.${verb}.ORDERS`), output);
-    assert.match(output, /SNAPSHOT\.RESTORE\.ORDERS\.>"\. Run it as another user/);
+    assert.match(output, /SNAPSHOT\.RESTORE\.ORDERS\.>"\. Connect as another user/);
     assert.doesNotMatch(output, /--existing replace|--rename-to/);
   });
 

@@ -16,7 +16,8 @@ export class SchemaBuilder {
     if (type.isStringLiteral() || type.isNumberLiteral()) return { type: typeof type.value, enum: [type.value] };
     const text = this.checker.typeToString(type);
     if (type.flags & ts.TypeFlags.BooleanLiteral) return { type: 'boolean', enum: [text === 'true'] };
-    if (type.flags & ts.TypeFlags.StringLike) return { type: 'string' };
+    // The tool prints a command as its line.
+    if (type.flags & ts.TypeFlags.StringLike || text === 'ShellCommand') return { type: 'string' };
     if (type.flags & ts.TypeFlags.VoidLike) return { type: 'undefined' };
     if (type.flags & ts.TypeFlags.NonPrimitive) return { type: 'object' };
     if (!(type.flags & ts.TypeFlags.StructuredType)) return { type: text };

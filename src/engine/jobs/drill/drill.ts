@@ -119,7 +119,9 @@ async function drillBackup(
       serverFailure = server.findFailure();
     }
   };
-  const options = { program: program.path, isEncrypted: manifest?.encryption !== undefined };
+  // A newer server with an encrypted store loses the last sequence of an empty stream from 2.9.
+  const canEncrypt = backupVersion !== undefined && serverRules(backupVersion).streamIndexVersion > 0;
+  const options = { program: program.path, isEncrypted: manifest?.encryption !== undefined && canEncrypt };
   const drilling = opened.read(() => withDrillServer(options, signal, drillOn), signal);
   const results = await drilling
     .finally(() => opened.close())

@@ -183,7 +183,7 @@ export function assessRestore(
   ) {
     return conclude('incomplete', 'The result was not confirmed to match the backup.');
   }
-  if (streams.some(lacksMessages)) return conclude('incomplete', 'Some messages have not returned.');
+  if (streams.some(lacksMessages)) return conclude('incomplete', 'Some messages or deletions have not returned.');
   if (restored.some(({ mayBeLostInCrash }) => mayBeLostInCrash))
     return conclude('incomplete', 'The result is not protected from a server crash yet.');
   const dropped = restored.reduce((sum, { filtered }) => sum + (filtered?.dropped ?? 0), 0);

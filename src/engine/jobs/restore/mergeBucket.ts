@@ -67,7 +67,11 @@ export async function mergeBucket(
       const after = await readLive();
       const isIntact = missing.length === 0;
       const change = { before, after: encodeLiveSample(after), time: Date.now(), isIntact };
-      await recordStreamChanges(request, plan, buildMergeObservations(merge, change));
+      await recordStreamChanges(
+        request,
+        plan,
+        buildMergeObservations({ ...merge, report: { ...report, undeletedNames: merged.undeletedNames } }, change),
+      );
       const actual = statisticsOfState(after.state);
       const result = { ...initial, merged, warnings, actual };
       if (isIntact) return { ...result, outcome: 'restored', compared: 'equal' };

@@ -4,6 +4,7 @@ import {
   isOnlyMerged,
   mayRemoveMessages,
   collectSteps,
+  findEntryDeletion,
   compareWithBackedUpServer,
   needsConfirmation,
   openBackup,
@@ -265,9 +266,7 @@ export class RestorePrompts {
     const summary = summarizeRestore(context, withGaps, (path) => workspace.asRelativePath(path), findings);
     const failed = result.streams.filter(({ error }) => error !== undefined);
     const canRetry = retry !== undefined && failed.some(({ replaced }) => replaced?.now === 'putBack');
-    const deletions = collectSteps(result.streams.flatMap(({ advice = [] }) => advice)).filter(
-      ({ kind }) => kind === 'deleteKey',
-    );
+    const deletions = collectSteps(result.streams.flatMap(({ advice = [] }) => advice)).filter(findEntryDeletion);
     this.services.notifier.report(
       summary,
       ...createStepActions([...failed, ...sortBySeverity(findings), ...result.streams, { steps }], context),

@@ -30,6 +30,6 @@ export async function missingPermissionsError(
   const subjects = [...denied.flat(), ...(blocked?.cause === 'denied' ? blocked.subjects : [])];
   const text =
     `Stream ${stream} cannot be ${action}, because the user has no permission to publish to ${joinNames(subjects.map((each) => `"${each}"`))}. ` +
-    'Run it as another user, who has the permissions for a replace. Those of a backup job are not enough.';
+    'Connect as another user, who has the permissions for a replace. Those of a backup job are not enough.';
   return new BackupError('permissionDenied', text);
 }

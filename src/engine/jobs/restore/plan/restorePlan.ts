@@ -176,6 +176,7 @@ interface RepairFindings extends Pick<
   StreamRepair,
   'isRecreated' | 'holdsOnlyCopies' | 'keptBackups' | 'loss' | 'mismatch'
 > {
+  cautions?: StreamRepair['cautions'];
   /** `isProven` is present if an interrupted operation had accepted the mirror. */
   mirror?: RepairMirror & { isProven?: true };
 }

@@ -1,4 +1,4 @@
-import { hasNote, outlineStream, type PlannedStream } from '../../../../engine';
+import { findEntryDeletion, hasNote, outlineStream, type PlannedStream } from '../../../../engine';
 import { formatBytes, groupDigits } from '../../../../engine/helpers';
 import type { Cell, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
 import { countMerged, countOf, joinWithDots } from '../../../ui/format';
@@ -144,7 +144,7 @@ function listLinks(review: RestoreReview, { row, action }: RowChoice): RowView['
   return [
     ...(isUpload(action) ? otherBackups : []),
     ...(isUnfinished ? [{ name: 'resolveOperation' as const, label: t('Resolve Unfinished Operation…') }] : []),
-    ...(review.planOf(row)?.planned?.steps?.some(({ kind }) => kind === 'deleteKey')
+    ...(review.planOf(row)?.planned?.steps?.some(findEntryDeletion)
       ? [{ name: 'copyDeleteCommands' as const, label: t('Copy Delete Commands') }]
       : []),
     ...(hasFiles && isUpload(action)

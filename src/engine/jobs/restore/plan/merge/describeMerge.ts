@@ -189,7 +189,7 @@ export function describeRepeatedDeletions({ deletedNames = [] }: MergeReport): s
   );
 }
 
-/** Names the entries whose deletion a bucket has lost, with the steps that delete its keys again. */
+/** Names the entries whose deletion a bucket has lost, with the steps that delete them again. */
 export function adviseOnUndeleted(
   { name: bucket }: Bucket,
   { unit, undeletedNames = [] }: MergeReport,
@@ -203,8 +203,12 @@ export function adviseOnUndeleted(
     undeletedNames.length === 1
       ? `The ${unit} ${names} is deleted in the backup, but stays readable with an older value until you delete it.`
       : `The ${unit}s ${names} are deleted in the backup, but stay readable with older values until you delete them.`;
-  const keys = unit === 'key' && /^[\w-]+$/.test(bucket) ? undeletedNames.filter((key) => /^[\w=./-]+$/.test(key)) : [];
-  return [{ text, isIncomplete: true, steps: keys.map((key): NextStep => ({ kind: 'deleteKey', bucket, key })) }];
+  const toStep = (name: string): NextStep[] => {
+    // Without a name, the NATS CLI would delete the whole bucket.
+    if (unit === 'object') return name === '' ? [] : [{ kind: 'deleteObject', bucket, name }];
+    return /^[\w=./-]+$/.test(name) ? [{ kind: 'deleteKey', bucket, key: name }] : [];
+  };
+  return [{ text, isIncomplete: true, steps: /^[\w-]+$/.test(bucket) ? undeletedNames.flatMap(toStep) : [] }];
 }
 
 /** Returns warnings about the options that have no effect on a merge without an upload. */

@@ -59,8 +59,10 @@ export async function findMissingEntries(
   const { name: stream, config } = source;
   const from = await fetchBucketArchive(backup, source, ctx);
   const server = { settings, force: false };
-  const { loss, mismatch } = repairs?.get(stream) ?? {};
-  const isRewound = loss !== undefined && !mismatch && live.created === source.manifestEntry?.sample?.['created'];
+  const { loss, mismatch, cautions = [] } = repairs?.get(stream) ?? {};
+  // A standby that was restored from a V1 archive has the creation time of the backup too.
+  const mayBeStandby = mismatch !== undefined || cautions.some(({ kind }) => kind === 'otherServer');
+  const isRewound = loss !== undefined && !mayBeStandby && live.created === source.manifestEntry?.sample?.['created'];
   return await runMergeTask(
     pool,
     { kind: 'planBucketMerge', stream, bucket, from, server, config, filter, isRewound },
