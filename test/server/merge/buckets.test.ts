@@ -72,7 +72,10 @@ eachServerTiered('a merged bucket', (server) => {
     const earlier = await site.backUp('OBJ_FILES');
     await store.delete('secret');
     const { outcome, advice } = await (await site.plan(await rollBack('OBJ_FILES', earlier))).run();
-    assert.deepEqual([outcome, advice?.[0]?.steps], ['skipped', []]);
+    assert.deepEqual(
+      [outcome, advice?.[0]?.steps],
+      ['skipped', [{ kind: 'deleteObject', bucket: 'FILES', name: 'secret' }]],
+    );
     assert.match(advice?.[0]?.text ?? '', /object "secret" is deleted in the backup, but stays readable/);
   });
 

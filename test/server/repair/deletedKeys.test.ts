@@ -21,8 +21,9 @@ for (const version of natsServerVersions)
         Promise.all(keys.map((key) => kv.get(key).then((entry) => entry?.string() || entry?.operation))),
       );
 
+    beforeEach(() => site.startServer({ version }));
+
     async function rollBack(hasLostKey = false): Promise<void> {
-      await site.startServer({ version });
       for (const key of keys) await withBucket((kv) => kv.put(key, 'token'));
       await site.restart((store) => cpSync(store, site.folder('volume'), { recursive: true }));
       await withBucket(async (kv) => {
@@ -61,7 +62,7 @@ for (const version of natsServerVersions)
       assert.deepEqual(await readEntries(), ['token', 'DEL', 'PURGE']);
     });
 
-    it(`keeps its values at another address, where it may be a standby${quick}`, async () => {
+    it(`keeps its values if it has another address, because it may be a standby${quick}`, async () => {
       await rollBack();
       await site.selectLink();
       assert.match(await site.print(3, ...repair), /stay readable/);
@@ -69,13 +70,14 @@ for (const version of natsServerVersions)
     });
 
     it('keeps a value that a client writes during the repair', async () => {
-      await rollBack();
       let write: Promise<unknown> | undefined;
       const hold = (bytes: Buffer) =>
         bytes.includes('KV-Operation') ? (write ??= withBucket((kv) => kv.put('revoked', 'new'))) : undefined;
       const relay = await startRelay({ target: new URL(site.url()).host, hold });
       site.select(relay.url);
-      await site.run(0, ...repair).finally(() => relay.cut());
+      await rollBack()
+        .then(() => site.run(0, ...repair))
+        .finally(() => relay.cut());
       assert.deepEqual(await readEntries(), ['token', 'new', 'PURGE']);
     });
 
