@@ -16,6 +16,6 @@ export const subjectKeywords = {
 export const subjectListKeywords = { items: { type: 'string', ...subjectKeywords }, uniqueItems: true };
 
 export const timestampKeywords = {
-  pattern: '^\\d{4}-\\d\\d-\\d\\d[Tt]\\d\\d:\\d\\d:\\d\\d(\\.\\d+)?([Zz]|[+-]\\d\\d:\\d\\d)$',
+  pattern: '^\\d{4}-\\d\\d-\\d\\d[Tt ]\\d\\d:\\d\\d:\\d\\d(\\.\\d+)?([Zz]|[+-]\\d\\d:\\d\\d)$',
   patternErrorMessage: 'Expected an RFC 3339 timestamp, such as 2026-11-24T12:00:00Z.',
 };

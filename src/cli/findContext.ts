@@ -45,7 +45,7 @@ export async function findContextArgument(invocation: Invocation): Promise<strin
  */
 export function parseContextReference(value: string, option: string): ContextReference {
   const hasFolder = value.includes('/') || value.includes(sep);
-  const hasExtension = value.endsWith('.json');
+  const hasExtension = hasJsonExtension(value);
   if (!hasFolder && !(hasExtension && isExistingFile(value))) return { name: value };
   // The value is not quoted, because it could be a server's URL with a password.
   if (!hasExtension)
@@ -54,7 +54,11 @@ export function parseContextReference(value: string, option: string): ContextRef
         ? `${option} is a folder, but only one context is possible here. Specify one of its files.`
         : `${option} must be a context's name, or the path of a file that ends with .json. No folder has that path either.`,
     );
-  return { name: basename(value).replace(/(?<=.)\.json$/, ''), path: resolveLocalPath(value, option) };
+  return { name: basename(value).replace(/(?<=.)\.json$/i, ''), path: resolveLocalPath(value, option) };
+}
+
+export function hasJsonExtension(name: string): boolean {
+  return /\.json$/i.test(name);
 }
 
 /** @throws BackupError `contextNotFound`, `invalidContext`, `invalidOption`, `fileAccess` */

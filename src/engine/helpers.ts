@@ -65,3 +65,4 @@ export { foldCase } from './util/text/foldCase';
 export { isLoopbackAddress } from './util/isLoopbackAddress';
 export { setRemoteMachineName, withOptionNames } from './util/userTerms';
 export { ignoreClosedPipe, writeToStream } from './util/async/writeToStream';
+export { findClosestNames } from './util/text/findClosestNames';

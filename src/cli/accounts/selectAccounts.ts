@@ -4,7 +4,7 @@ import { BackupError, ContextStore, findContextNameProblem, listBackupNames, mes
 import { foldCase, joinNames, matchesPattern } from '../../engine/helpers';
 import { applyAsOf } from '../applyAsOf';
 import { listCredentialSources } from '../connectionFields';
-import { findContext, parseContextReference } from '../findContext';
+import { hasJsonExtension, findContext, parseContextReference } from '../findContext';
 import { warnOfResult } from '../output';
 import { isContextFolder, resolveLocalPath, usageError, type Invocation } from '../readArguments';
 
@@ -91,7 +91,7 @@ async function expandContext(value: string, invocation: Invocation): Promise<str
     return files.map((file) => join(folder, file));
   }
   if (!(hasFolder ? basename(value) : value).includes('*')) return [value];
-  if (!hasFolder && !value.endsWith('.json')) {
+  if (!hasFolder && !hasJsonExtension(value)) {
     const paths = new Map((await new ContextStore().list()).map(({ name, path }) => [name, path]));
     // The path makes the account fail with the advice to rename its file.
     return match([...paths.keys()], value).map((name) => (findContextNameProblem(name) && paths.get(name)) || name);
@@ -108,9 +108,9 @@ async function listContextFiles(folder: string, invocation: Invocation): Promise
     });
   });
   const visible = files.filter((file) => !file.startsWith('.')).sort();
-  for (const file of visible.filter((each) => /\.json(\.txt)?$/i.test(each) && !each.endsWith('.json')))
+  for (const file of visible.filter((each) => /\.json\.txt$/i.test(each)))
     warnOfResult(invocation, `${join(folder, file)} is ignored, because its name does not end with .json. Rename it.`);
-  return visible.filter((file) => file.endsWith('.json'));
+  return visible.filter(hasJsonExtension);
 }
 
 /** A name can contain `*`, and then selects only itself. */

@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util';
+import { findClosestNames } from '../../engine/helpers';
 import type { Line } from '../output';
 import { commandTable, isCommand, listAcceptedFlags, type CommandName } from '../commandTable';
 import { flags, type FlagName } from '../flags';
@@ -57,24 +58,6 @@ function findSimilar(typed: string, names: readonly string[], synonyms: Readonly
   const synonym = synonyms.get(word);
   if (synonym !== undefined && names.includes(synonym)) return [synonym];
   if (word.length < 3) return [];
-  const distances = names.map((name) => countEdits(word, name));
-  const limit = Math.min(word.length < 6 ? 1 : 2, ...distances);
-  const closest = names.filter((_, index) => distances[index] === limit);
+  const closest = findClosestNames(word, names);
   return closest.length > 0 ? closest : names.filter((name) => name.startsWith(word));
-}
-
-/** Counts the insertions, deletions, substitutions and swaps of adjacent characters that turn one word into another. */
-function countEdits(from: string, to: string): number {
-  const rows: number[][] = [];
-  const at = (i: number, j: number) => rows[i]?.[j] ?? Math.max(i, j) + 1;
-  for (let i = 0; i < from.length; i++) {
-    const row: number[] = [];
-    rows.push(row);
-    for (let j = 0; j < to.length; j++) {
-      const substitution = at(i - 1, j - 1) + (from[i] === to[j] ? 0 : 1);
-      const swap = from[i] === to[j - 1] && from[i - 1] === to[j] ? at(i - 2, j - 2) + 1 : Infinity;
-      row.push(Math.min(at(i - 1, j) + 1, at(i, j - 1) + 1, substitution, swap));
-    }
-  }
-  return at(from.length - 1, to.length - 1);
 }

@@ -1,9 +1,10 @@
 import { basename } from 'node:path';
-import { ConfigurationError } from '../../config/text/configurationError';
+import { ConfigurationError, InvalidFieldsError } from '../../config/text/configurationError';
 import { guessEntityName } from '../../config/text/guessEntityName';
 import { isTemplate } from '../../config/text/isTemplate';
 import { parseIgnoringComments } from '../../config/text/parseIgnoringComments';
 import { parseConfiguration, type ParsedConfiguration } from '../../config/text/parseConfiguration';
+import { withRejectedValues } from '../../config/verdict/withRejectedValues';
 import { traitsOf } from '../../storage/address';
 import { formatBytes } from '../../util/text/format';
 import type { ConfigurationProblem } from './configurationSource';
@@ -58,7 +59,10 @@ export async function readConfigurationFile(file: string, rootFolder?: string): 
     if (foreignFormat !== undefined) return { file, problem: { file, error: foreignFormat } };
     const defines = guessEntityName(text);
     const uncommented = isJsonFileName(file) ? undefined : parseIgnoringComments(text)?.config;
-    const problem = toConfigurationProblem(file, error);
+    const problem = toConfigurationProblem(
+      file,
+      error instanceof InvalidFieldsError ? withRejectedValues(error, file) : error,
+    );
     return { file, problem: { ...problem, ...(defines && { defines }), ...(uncommented && { uncommented }) } };
   }
 }

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { findMisspelling } from '../../config/fields/fieldSpelling';
-import { findInvalidValue } from '../../config/fields/findInvalidValue';
+import { listInvalidValues } from '../../config/fields/listInvalidValues';
 import { checkFieldType, typeNames } from '../../config/fields/fieldTypes';
 import { newestKnownVersion } from '../../config/fields/serverFields';
 import { withoutNullFields } from '../../config/fields/withoutNullFields';
@@ -87,7 +87,7 @@ export async function readBackupJson(
   const bytes = await storageOf(path).read(path, maxBackupJsonBytes);
   const json = await parseJsonObject(bytes, path);
   const { config, state } = validateBackupJson(json, path);
-  const invalid = findInvalidValue('stream', config);
+  const [invalid] = listInvalidValues('stream', config);
   if (invalid !== undefined) throw new BackupError('archiveDamaged', `${path} ${invalid.message}`);
   assertValidState(state, path);
   const { sequences } = json;

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../model';
 import type { ConfigurationKind } from '../../results/configurationResults';
 import { foldName } from '../../util/json/repeatedName';
-import { fieldsOf, findInMembers } from './knownFields';
+import { fieldsOf, listInMembers } from './knownFields';
 
 /**
  * A property whose name differs only in case from a known field or an earlier property. The server treats the two as
@@ -22,12 +22,12 @@ interface Misspelling {
  * would be reported as unknown.
  */
 export function findMisspelling(kind: ConfigurationKind, config: JsonObject): Misspelling | undefined {
-  return findMisspelledMember(config, fieldsOf(kind));
+  return listMisspelledMembers(config, fieldsOf(kind))[0];
 }
 
-function findMisspelledMember(object: JsonObject, fields: Readonly<Record<string, unknown>>): Misspelling | undefined {
+function listMisspelledMembers(object: JsonObject, fields: Readonly<Record<string, unknown>>): Misspelling[] {
   const seen = new Map<string, string>();
-  for (const [name, value] of Object.entries(object)) {
+  return Object.entries(object).flatMap(([name, value]) => {
     const folded = foldName(name);
     const intended = Object.hasOwn(fields, folded) ? folded : (seen.get(folded) ?? name);
     if (intended !== name) {
@@ -39,8 +39,6 @@ function findMisspelledMember(object: JsonObject, fields: Readonly<Record<string
       };
     }
     seen.set(folded, name);
-    const nestedMisspelling = findInMembers(name, value, findMisspelledMember);
-    if (nestedMisspelling !== undefined) return nestedMisspelling;
-  }
-  return undefined;
+    return listInMembers(name, value, listMisspelledMembers);
+  });
 }

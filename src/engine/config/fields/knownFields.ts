@@ -60,6 +60,9 @@ export function fieldsOf(kind: ConfigurationKind): FieldTable {
   return structFields[kind === 'stream' ? 'StreamConfig' : 'ConsumerConfig'] ?? {};
 }
 
+/** The fields of streams and consumers together, for a text whose kind is unknown. */
+export const allFields: FieldTable = { ...fieldsOf('stream'), ...fieldsOf('consumer') };
+
 /** Nested fields of each object or object array field, keyed by that field's name at any depth. */
 export const memberFields: Readonly<Record<string, FieldTable>> = Object.fromEntries(
   Object.values(structFields)
@@ -68,22 +71,23 @@ export const memberFields: Readonly<Record<string, FieldTable>> = Object.fromEnt
 );
 
 /**
- * Searches the object, or each object of the array, that a field with nested fields holds. Returns the first finding, with
- * a path that starts at the field's name.
+ * Searches the object, or each object of the array, that a field with nested fields holds. Returns the findings, with
+ * paths that start at the field's name.
  */
-export function findInMembers<T extends { path: (string | number)[] }>(
+export function listInMembers<T extends { path: (string | number)[] }>(
   name: string,
   value: JsonValue | undefined,
-  find: (object: JsonObject, fields: FieldTable) => T | undefined,
-): T | undefined {
+  list: (object: JsonObject, fields: FieldTable) => T[],
+): T[] {
   const members = Object.hasOwn(memberFields, name) ? memberFields[name] : undefined;
-  if (members === undefined) return undefined;
+  if (members === undefined) return [];
   const isArray = Array.isArray(value);
-  for (const [index, element] of (isArray ? value : [value]).entries()) {
-    const found = isObject(element) ? find(element, members) : undefined;
-    if (found !== undefined) return { ...found, path: [name, ...(isArray ? [index] : []), ...found.path] };
-  }
-  return undefined;
+  return (isArray ? value : [value]).flatMap((element, index) =>
+    (isObject(element) ? list(element, members) : []).map((found) => ({
+      ...found,
+      path: [name, ...(isArray ? [index] : []), ...found.path],
+    })),
+  );
 }
 
 /** Returns the field at a dotted path such as `mirror.opt_start_seq`. The path can lead through arrays. */

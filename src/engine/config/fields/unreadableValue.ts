@@ -1,7 +1,7 @@
 import type { JsonObject, JsonValue } from '../../model';
 import type { ConfigurationKind } from '../../results/configurationResults';
 import { checkFieldType, type Field } from './fieldTypes';
-import { fieldsOf, findInMembers } from './knownFields';
+import { fieldsOf, listInMembers, type FieldTable } from './knownFields';
 import { newestKnownVersion } from './serverFields';
 
 /** Syntax of the enum values that servers write. */
@@ -26,20 +26,29 @@ export function findUnreadableValue(
   config: JsonObject,
   allowUnknownEnums: boolean,
 ): string | undefined {
-  const found = locateUnreadableValue(kind, config, allowUnknownEnums);
+  const [found] = listUnreadableValues(kind, config, allowUnknownEnums);
   return found && formatFieldPath(found);
 }
 
-/** Returns the first value that no server can decode, like {@link findUnreadableValue}, with its field and position. */
-export function locateUnreadableValue(
+/** Returns the values that no server can decode, like {@link findUnreadableValue}, with their fields and positions. */
+export function listUnreadableValues(
   kind: ConfigurationKind,
   config: JsonObject,
   allowUnknownEnums: boolean,
-): UnreadableValue | undefined {
-  return findUnreadableMember(config, fieldsOf(kind), allowUnknownEnums);
+): UnreadableValue[] {
+  const listIn = (object: JsonObject, fields: FieldTable): UnreadableValue[] =>
+    Object.entries(object).flatMap(([name, value]) => {
+      const field = Object.hasOwn(fields, name) ? fields[name] : undefined;
+      if (field === undefined || value === undefined) return [];
+      const isDecodable = checkFieldType(field.type, value, newestKnownVersion) === undefined;
+      return isDecodable || (allowUnknownEnums && mayBeNewEnumValue(field, value))
+        ? listInMembers(name, value, listIn)
+        : { path: [name], field, value };
+    });
+  return listIn(config, fieldsOf(kind));
 }
 
-export function formatFieldPath({ path }: UnreadableValue): string {
+export function formatFieldPath({ path }: Pick<UnreadableValue, 'path'>): string {
   return path.filter((part) => typeof part === 'string').join('.');
 }
 
@@ -48,24 +57,6 @@ export function findIntendedChoice({ type }: Field, value: JsonValue): string | 
   if (typeof type !== 'object' || typeof value !== 'string') return undefined;
   const fold = (word: string) => word.toLowerCase().replace(/[\s_-]/g, '');
   return Object.keys(type.choice).find((choice) => fold(choice) === fold(value));
-}
-
-function findUnreadableMember(
-  object: JsonObject,
-  fields: Readonly<Record<string, Field>>,
-  allowUnknownEnums: boolean,
-): UnreadableValue | undefined {
-  for (const [name, value] of Object.entries(object)) {
-    const field = Object.hasOwn(fields, name) ? fields[name] : undefined;
-    if (field === undefined || value === undefined) continue;
-    const isDecodable = checkFieldType(field.type, value, newestKnownVersion) === undefined;
-    if (!isDecodable && !(allowUnknownEnums && mayBeNewEnumValue(field, value))) return { path: [name], field, value };
-    const nested = findInMembers(name, value, (member, members) =>
-      findUnreadableMember(member, members, allowUnknownEnums),
-    );
-    if (nested !== undefined) return nested;
-  }
-  return undefined;
 }
 
 function mayBeNewEnumValue(field: Field, value: JsonValue): boolean {

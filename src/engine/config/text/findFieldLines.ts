@@ -1,5 +1,6 @@
 import { findNodeAtLocation, type Node } from 'jsonc-parser';
 import { parseJsonTree } from '../../util/json/jsonc';
+import { streamFields } from '../fields/fieldOrder';
 import { configurationNodeOf } from './detectConfigurationKind';
 import { lineAtOffset } from './jsonText';
 import { toServerSpelling } from './toServerSpelling';
@@ -13,7 +14,9 @@ export function findFieldLines(text: string, fields: readonly string[]): number[
   const respelled = toServerSpelling(text);
   const root = parseJsonTree(respelled);
   if (root === undefined) return [];
-  const nodes = fields.flatMap((field) => findNodes(configurationNodeOf(root), field.split('.')));
+  // Saved consumer info names its stream outside its configuration.
+  const parents = (field: string) => [configurationNodeOf(root), ...(streamFields.includes(field) ? [root] : [])];
+  const nodes = fields.flatMap((field) => parents(field).flatMap((node) => findNodes(node, field.split('.'))));
   return [...new Set(nodes.map(({ offset }) => lineAtOffset(respelled, offset)))].sort((a, b) => a - b);
 }
 

@@ -1,5 +1,7 @@
 import { createScanner } from 'jsonc-parser';
 import { consumerConfigOrder, streamConfigOrder, streamFields } from '../fields/fieldOrder';
+import { findIntendedName } from '../fields/findIntendedField';
+import { allFields } from '../fields/knownFields';
 
 /** Returns the name of the stream or consumer that an invalid configuration was meant to define, if it has one. */
 export function guessEntityName(text: string): { stream: string } | { stream?: string; consumer: string } | undefined {
@@ -9,8 +11,9 @@ export function guessEntityName(text: string): { stream: string } | { stream?: s
   const fields = isWrapped ? scanTopLevelFields(text.replace(/^[^]*?"config"\s*:/, ''), true) : outer;
   const name = fields.get('durable_name') ?? fields.get('name');
   if (name === undefined) return undefined;
+  const intended = [...fields.keys()].map((field) => findIntendedName(field, allFields) ?? field);
   const hasFieldOnlyIn = (order: object, other: object) =>
-    [...fields.keys()].some((field) => Object.hasOwn(order, field) && !Object.hasOwn(other, field));
+    intended.some((field) => Object.hasOwn(order, field) && !Object.hasOwn(other, field));
   const isStream = hasFieldOnlyIn(streamConfigOrder, consumerConfigOrder);
   const isConsumer = hasFieldOnlyIn(consumerConfigOrder, streamConfigOrder);
   if (isStream === isConsumer) return undefined;

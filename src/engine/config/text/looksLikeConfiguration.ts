@@ -1,5 +1,7 @@
 import { annotationPattern } from '../fields/annotations';
-import { consumerConfigOrder, streamConfigOrder } from '../fields/fieldOrder';
+import { consumerConfigOrder, streamConfigOrder, streamFields } from '../fields/fieldOrder';
+import { findIntendedName } from '../fields/findIntendedField';
+import { allFields } from '../fields/knownFields';
 
 /** Fields that are also common in unrelated JSON. */
 export const commonFields: ReadonlySet<string> = new Set(['name', 'description', 'metadata']);
@@ -62,6 +64,7 @@ function hasConfigurationFields(names: ReadonlySet<string>): boolean {
   if (all.some((name) => telltaleFieldPattern.test(name))) return true;
   if (names.has('name') && names.has('subjects')) return true;
   if (['type', 'configuration', 'checksum'].every((envelopeField) => names.has(envelopeField))) return true;
+  if (names.has('name') && hasOnlyIntendedFields(all)) return true;
   // Words such as "storage" and "compression" occur in many formats, so they count only among other known fields.
   const known = all.filter(
     (name) => Object.hasOwn(streamConfigOrder, name) || Object.hasOwn(consumerConfigOrder, name),
@@ -70,4 +73,14 @@ function hasConfigurationFields(names: ReadonlySet<string>): boolean {
   if (specificCount < 2 && foreignFields.some((name) => names.has(name))) return false;
   if (names.has('name') && (names.has('mirror') || names.has('sources'))) return true;
   return specificCount > 0 && known.length * 2 >= all.length && (known.length > 1 || names.has('subjects'));
+}
+
+/** Returns whether all names are fields or misspellings of them, and one of those fields is specific to configurations. */
+function hasOnlyIntendedFields(names: readonly string[]): boolean {
+  const isKnown = (name: string) => Object.hasOwn(allFields, name);
+  if (!names.every((name) => isKnown(name) || streamFields.includes(name) || findIntendedName(name, allFields)))
+    return false;
+  return names.some(
+    (name) => !streamFields.includes(name) && !commonFields.has(findIntendedName(name, allFields) ?? name),
+  );
 }

@@ -1,13 +1,16 @@
 import type { JSONPath } from 'jsonc-parser';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
+import type { ConfigurationKind } from '../../results/configurationResults';
 import { withoutAnnotations } from '../fields/annotations';
-import { ConfigurationError, createListError } from './configurationError';
+import { ConfigurationError, createListError, InvalidFieldsError, type FieldMistake } from './configurationError';
 import { findEntityNameProblem } from '../names/entityName';
 import { isEnvelope, openEnvelope } from './envelope';
 import { findMisspelling } from '../fields/fieldSpelling';
 import { consumerConfigOrder, streamConfigOrder, streamFields, withoutStreamFields } from '../fields/fieldOrder';
 import { parseJsonText, type ParsedJsonText } from './jsonText';
-import { findInvalidValue } from '../fields/findInvalidValue';
+import { findIntendedName, listMisspelledFields } from '../fields/findIntendedField';
+import { allFields, fieldsOf } from '../fields/knownFields';
+import { listInvalidValues } from '../fields/listInvalidValues';
 import { commonFields, looksLikeConfiguration } from './looksLikeConfiguration';
 import { toServerSpelling } from './toServerSpelling';
 import { withoutNullFields } from '../fields/withoutNullFields';
@@ -89,6 +92,10 @@ export function parseConfiguration(text: string, file: string): ParsedConfigurat
         form,
       };
     case undefined: {
+      const kind = looksLikeConfiguration(text) ? inferConfigKind(withIntendedNames(fields)) : undefined;
+      const mistakes = kind === undefined ? [] : describeMisspelledFields(kind, fields);
+      if (kind !== undefined && mistakes.length > 0)
+        throw new InvalidFieldsError(file, { kind, config: fields, lineOf: lineOfField }, mistakes);
       const errorText =
         'has no stream or consumer fields at its top level and may belong to another tool. ' +
         'Use the field names of the JetStream API, such as "subjects" or "durable_name", or move the file elsewhere.';
@@ -121,6 +128,12 @@ function inferConfigKind(config: JsonObject): 'stream' | 'consumer' | undefined 
   const hasConsumerOnlyField = knownConsumerFields.some((field) => !Object.hasOwn(streamConfigOrder, field));
   if (hasConsumerOnlyField && !hasStreamOnlyField) return 'consumer';
   return knownStreamFields.length > 0 || hasOnlyCommonFields(config) ? 'stream' : undefined;
+}
+
+function withIntendedNames(config: JsonObject): JsonObject {
+  return Object.fromEntries(
+    Object.entries(config).map(([name, value]) => [findIntendedName(name, allFields) ?? name, value]),
+  );
 }
 
 /** Returns the stream that a plain consumer file names, if any. */
@@ -175,63 +188,79 @@ function assertNoFieldsOutsideConfig({ value, lineOf }: ParsedJsonText, file: st
 }
 
 function validateStream(config: JsonObject, file: string, lineOf: LineLookup = noLine) {
-  checkSpelling('stream', config, file, lineOf);
   const { name } = config;
+  const missing = 'does not specify a stream name. Add a "name" field.';
+  assertNoMistakes('stream', config, file, lineOf, listNameMistakes('stream', name, 'name', missing));
   const line = lineOf(['name']);
-  if (typeof name !== 'string') {
-    throw new ConfigurationError(
-      'notABackup',
-      file,
-      'does not specify a stream name. Add a "name" field.',
-      line ?? lineOf([]),
-    );
-  }
-  assertValidName('stream', name, file, line);
-  checkTypes('stream', config, file, lineOf);
-  const normalizedConfig = { ...withoutNullFields(withoutAnnotations(config)), name };
-  return { kind: 'stream' as const, name, config: normalizedConfig, ...(line === undefined ? {} : { line }) };
+  const normalizedConfig = { ...withoutNullFields(withoutAnnotations(config)), name: name as string };
+  return {
+    kind: 'stream' as const,
+    name: name as string,
+    config: normalizedConfig,
+    ...(line === undefined ? {} : { line }),
+  };
 }
 
 function validateConsumer(config: JsonObject, file: string, lineOf: LineLookup = noLine) {
-  checkSpelling('consumer', config, file, lineOf);
   const { durable_name: durable, name: configuredName } = config;
-  const isDurable = durable !== undefined && durable !== null && durable !== '';
-  const name = isDurable ? durable : configuredName;
-  const line = lineOf([isDurable ? 'durable_name' : 'name']);
-  if (typeof name !== 'string') {
-    const errorText = 'does not specify a consumer name. Add a "durable_name" field.';
-    throw new ConfigurationError('notABackup', file, errorText, line ?? lineOf([]));
+  const field = (durable ?? '') === '' ? 'name' : 'durable_name';
+  const name = config[field];
+  const missing = 'does not specify a consumer name. Add a "durable_name" field.';
+  const mistakes = listNameMistakes('consumer', name, field, missing);
+  if (mistakes.length === 0 && (configuredName ?? '') !== '' && configuredName !== name) {
+    const message = `has "name" ${JSON.stringify(configuredName)} and "durable_name" ${JSON.stringify(name)}, which must be the same.`;
+    mistakes.push({ path: ['name'], message });
   }
-  assertValidName('consumer', name, file, line);
-  if (configuredName !== undefined && configuredName !== null && configuredName !== '' && configuredName !== name) {
-    const errorText = `has "name" ${JSON.stringify(configuredName)} and "durable_name" ${JSON.stringify(name)}, which must be the same.`;
-    throw new ConfigurationError('notABackup', file, errorText, lineOf(['name']));
-  }
-  checkTypes('consumer', config, file, lineOf);
+  assertNoMistakes('consumer', config, file, lineOf, mistakes);
+  const line = lineOf([field]);
   return {
     kind: 'consumer' as const,
-    name,
+    name: name as string,
     config: withoutNullFields(withoutAnnotations(config)),
     ...(line === undefined ? {} : { line }),
   };
 }
 
-function assertValidName(kind: 'stream' | 'consumer', name: string, file: string, line?: number): void {
+function listNameMistakes(kind: ConfigurationKind, name: unknown, field: string, missing: string): FieldMistake[] {
+  const message = typeof name === 'string' ? describeInvalidName(kind, name) : missing;
+  return message === undefined ? [] : [{ path: [field], message }];
+}
+
+function assertValidName(kind: ConfigurationKind, name: string, file: string, line?: number): void {
+  const message = describeInvalidName(kind, name);
+  if (message !== undefined) throw new ConfigurationError('notABackup', file, message, line);
+}
+
+function describeInvalidName(kind: ConfigurationKind, name: string): string | undefined {
   const problem = findEntityNameProblem(name);
-  if (problem === undefined) return;
   const truncatedName = name.length > 300 ? `${name.slice(0, 300)}…` : name;
-  const errorText = `has the invalid ${kind} name ${JSON.stringify(truncatedName)}: the name ${problem}. Correct it.`;
-  throw new ConfigurationError('notABackup', file, errorText, line);
+  return problem && `has the invalid ${kind} name ${JSON.stringify(truncatedName)}: the name ${problem}. Correct it.`;
 }
 
-function checkSpelling(kind: 'stream' | 'consumer', config: JsonObject, file: string, lineOf: LineLookup): void {
-  const found = findMisspelling(kind, config);
-  if (found !== undefined) throw new ConfigurationError('notABackup', file, found.message, lineOf(found.path));
+function assertNoMistakes(
+  kind: ConfigurationKind,
+  config: JsonObject,
+  file: string,
+  lineOf: LineLookup,
+  nameMistakes: readonly FieldMistake[],
+): void {
+  const misspelling = findMisspelling(kind, config);
+  if (misspelling !== undefined)
+    throw new ConfigurationError('notABackup', file, misspelling.message, lineOf(misspelling.path));
+  const mistakes = [...nameMistakes, ...listInvalidValues(kind, config)];
+  // An unknown field alone is left to the plan, because a newer server may have written it.
+  if (mistakes.length > 0)
+    throw new InvalidFieldsError(file, { kind, config, lineOf }, [
+      ...describeMisspelledFields(kind, config),
+      ...mistakes,
+    ]);
 }
 
-function checkTypes(kind: 'stream' | 'consumer', config: JsonObject, file: string, lineOf: LineLookup): void {
-  const found = findInvalidValue(kind, config);
-  if (found !== undefined) throw new ConfigurationError('notABackup', file, found.message, lineOf(found.path));
+function describeMisspelledFields(kind: ConfigurationKind, config: JsonObject): FieldMistake[] {
+  return listMisspelledFields(config, fieldsOf(kind)).map(({ path, intended }) => ({
+    path,
+    message: `has the unknown field ${JSON.stringify(path.at(-1))}. Did you mean "${intended}"?`,
+  }));
 }
 
 function noLine(): undefined {

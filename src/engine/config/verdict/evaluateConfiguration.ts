@@ -1,6 +1,8 @@
 import type { ConfigurationKind, FieldChange, Verdict } from '../../results/configurationResults';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
 import { isServerVersionAtLeast, minorVersionOf } from '../../util/serverVersion';
+import { describeShortDuration } from '../fields/describeShortDuration';
+import { findIntendedField } from '../fields/findIntendedField';
 import { accountCreateRules, accountRules, describeMissingTier } from './server/accountRules';
 import { toUserConfiguration } from '../text/canonicalJson';
 import { consumerCreateRules, consumerRules, consumerUpdateRules } from './consumers/consumerRules';
@@ -141,19 +143,34 @@ function evaluateChanges(
     ...typeErrors.map(({ fields: [field = ''] }) =>
       toAcceptedChange({ field, from: valueAt(before, field), to: valueAt(supportedConfig, field) }),
     ),
-    ...unknown.map((each) => evaluateUnknownField(each, before, server)),
+    ...unknown.map((each) => evaluateUnknownField(kind, each, before, server)),
   ];
   // If nothing changes, no request is sent, so no rule can be violated.
   if (requested.length === 0 && !isCreate) return [];
   if (server.skipsIneffectiveUpdate && requested.every(({ verdict }) => verdict === 'ignored')) return requested;
-  const violations =
-    typeErrors.length > 0 ? typeErrors : findViolations(kind, isCreate ? undefined : before, stored.checked, server);
+  // The rules see the default in place of a value that cannot be decoded.
+  const undecodable = typeErrors.flatMap(({ fields }) => fields);
+  const violations = [
+    ...typeErrors,
+    ...findViolations(kind, isCreate ? undefined : before, stored.checked, server).filter(
+      ({ fields }) => !undecodable.some((each) => fields.some((field) => isWithinField(each, field))),
+    ),
+  ];
   // The rules are certain only for the server versions that they were verified against.
   const ruleVerdict = isNewerThanFieldTable(server.version) ? 'probablyRefused' : 'refused';
   const serverVerdict =
     server.answer?.valid === false && server.answer.changing === true ? 'probablyRefused' : 'refused';
   const marked = markViolations(violations, ruleVerdict, requested, before, stored.config);
-  return markViolations(serverViolations(server), serverVerdict, marked, before, stored.config);
+  return markViolations(serverViolations(server), serverVerdict, marked, before, stored.config).map((change) =>
+    withUnitAdvice(kind, change),
+  );
+}
+
+/** Adds the number to write to the reason of a rejected duration of less than 100 ms. */
+function withUnitAdvice(kind: ConfigurationKind, change: FieldChange): FieldChange {
+  const { field, to: value, verdict, reason } = change;
+  const advice = isRejection(verdict) ? describeShortDuration(kind, { field, value }, 100_000_000) : undefined;
+  return advice === undefined ? change : { ...change, reason: `${reason} ${advice}` };
 }
 
 /** Returns the violations that the server reported, with its own error text. */
@@ -179,8 +196,8 @@ function findViolations(
 }
 
 /**
- * Returns the rules to check locally. Those that server validation covers are included if the server did not validate the
- * configuration or, for a consumer, did so against a stream that the plan changes first.
+ * Returns the rules to check locally. Those that server validation covers are included unless the server has accepted the
+ * configuration, because it reports only the first mistake. For a consumer, they also apply if the plan changes its stream first.
  */
 function selectRules(
   kind: ConfigurationKind,
@@ -191,11 +208,11 @@ function selectRules(
     const createRules = restores === true ? accountCreateRules : [...streamCreateRules, ...accountCreateRules];
     const operationRules = isCreate ? createRules : streamUpdateRules;
     // A restore has an archive that a server has already accepted, and adapts it to the target itself.
-    const validatedRules = answer === undefined && restores !== true ? validatedStreamRules : [];
+    const validatedRules = answer?.valid !== true && restores !== true ? validatedStreamRules : [];
     return [...streamRules, ...accountRules, ...operationRules, ...validatedRules];
   }
   const operationRules = isCreate ? consumerCreateRules : consumerUpdateRules;
-  const isUndecided = answer === undefined || answer.changing === true;
+  const isUndecided = answer?.valid !== true || answer.changing === true;
   return isUndecided ? [...consumerRules, ...operationRules] : operationRules;
 }
 
@@ -297,10 +314,16 @@ function toAcceptedChange({ field, from, to }: FieldDifference): FieldChange {
 }
 
 function evaluateUnknownField(
+  kind: ConfigurationKind,
   { field, value, since, until }: UnknownField,
   before: JsonObject,
   server: RuleContext,
 ): FieldChange {
+  const change = { field, from: toPlainValue(valueAt(before, field)), to: toPlainValue(value) };
+  const intended = server.restores ? undefined : findIntendedField(kind, field);
+  // A server before 2.12 would apply the rest, without the limit or the subjects that the field was meant to set.
+  if (intended !== undefined && !(isServerVersionAtLeast(server.version, 12) && server.answer?.valid === true))
+    return { ...change, verdict: 'refused', reason: `Unknown field. Did you mean "${intended}"?` };
   const subject =
     since !== undefined
       ? `This field requires server 2.${since} or later`
@@ -314,19 +337,13 @@ function evaluateUnknownField(
   // The server's own validation takes precedence over the field table, but its JSON error names only the first field.
   const isUndecodable = server.answer?.valid === false && server.answer.code === invalidJsonCode;
   if (isRejected && server.answer !== undefined && !isMixedVersionCluster && !isUndecodable)
-    return toAcceptedChange({ field, from: valueAt(before, field), to: value });
+    return { ...change, verdict: 'applies' };
   const consequence = isMixedVersionCluster
     ? `a replica on nats-server ${server.version} would go offline. Omit the field until the entire cluster is upgraded`
     : isRejected
       ? `nats-server ${server.version} rejects it (${invalidJsonCode}). Correct or remove it`
       : `nats-server ${server.version} silently ignores it`;
-  return {
-    field,
-    from: toPlainValue(valueAt(before, field)),
-    to: toPlainValue(value),
-    verdict: isRejected ? 'refused' : 'ignored',
-    reason: `${subject}; ${consequence}.`,
-  };
+  return { ...change, verdict: isRejected ? 'refused' : 'ignored', reason: `${subject}; ${consequence}.` };
 }
 
 /**

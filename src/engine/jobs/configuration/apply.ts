@@ -137,14 +137,15 @@ export function rejectionError(item: PlannedConfiguration): BackupError {
   const { error, changes } = item.change;
   const place = formatRejectedPlace(item.change);
   const reference = place === undefined ? '' : ` See ${place}`;
-  if (error !== undefined) return new BackupError(error.code, error.message + reference, error);
-  const rejected = changes.filter(({ verdict }) => verdict === 'refused');
-  const reasons = rejected
-    .map(({ field, reason }) => `${field}: ${reason ?? 'The server rejects this value.'}`)
-    .join(' ');
+  const reasons = changes
+    .filter(({ verdict }) => verdict === 'refused')
+    .map(({ field, reason }) => ` ${field}: ${reason ?? 'The server rejects this value.'}`)
+    .join('');
+  if (error !== undefined)
+    return new BackupError(error.code, error.message + (item.errorFields ? reasons : '') + reference, error);
   return new BackupError(
     'notSupported',
-    `${formatItemLabel(item)} was not sent, because the server would reject it. ${reasons}${reference}`,
+    `${formatItemLabel(item)} was not sent, because the server would reject it.${reasons}${reference}`,
   );
 }
 

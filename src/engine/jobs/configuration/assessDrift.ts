@@ -39,7 +39,8 @@ export function assessDrift(
     ...toFindings('warning', drifted.flatMap(describeDrift)),
     ...toFindings('note', compared.flatMap(describeIgnoredValues)),
     ...toFindings('note', suggestExclusion(compared)),
-    ...toFindings('note', canDelete ? suggestDeletion(compared) : []),
+    // A file that was not read may define the item.
+    ...toFindings('note', canDelete && problems.length + warnings.length === 0 ? suggestDeletion(compared) : []),
     ...warnings.map((advice) => ({ severity: 'warning' as const, ...advice })),
     ...toFindings('error', gaps, stepsFieldOf(problems)),
   ];

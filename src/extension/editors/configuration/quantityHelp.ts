@@ -9,14 +9,14 @@ import {
   type Diagnostic,
   type TextDocument,
 } from 'vscode';
-import { listQuantities, type WrittenQuantity } from '../../../engine';
+import { listMisspelledNames, listQuantities, type WrittenQuantity } from '../../../engine';
 import type { ConfigurationFolders } from '../../services/configuration/configurationFolders';
 import { isConfigurationDocument, jsonSelector } from '../../services/configuration/isConfigurationDocument';
 import { t } from '../../ui/l10n';
 
 /**
- * Registers inlay hints that show the numbers of a configuration in readable units, and a quick fix that replaces text
- * such as `"7d"` with its number.
+ * Registers inlay hints that show the numbers of a configuration in readable units, and quick fixes that replace text
+ * such as `"7d"` with its number, and a misspelled field name with the right one.
  */
 export function registerQuantityHelp(folders: ConfigurationFolders): Disposable {
   return Disposable.from(
@@ -32,22 +32,35 @@ export function registerQuantityHelp(folders: ConfigurationFolders): Disposable 
       jsonSelector,
       {
         // Offer the fixes of whole lines, so that the cursor can be on the field's name or after the comma.
-        provideCodeActions: (document, { start, end }, { diagnostics }) =>
-          findQuantities(document, folders, document.lineAt(start).range.union(document.lineAt(end).range)).flatMap(
-            (quantity) => createFix(document, quantity, diagnostics) ?? [],
-          ),
+        provideCodeActions: (document, { start, end }, { diagnostics }) => {
+          const lines = document.lineAt(start).range.union(document.lineAt(end).range);
+          return [
+            ...findMisspelledNames(document, folders, lines),
+            ...findQuantities(document, folders, lines),
+          ].flatMap((each) => createFix(document, each, diagnostics) ?? []);
+        },
       },
       { providedCodeActionKinds: [CodeActionKind.QuickFix] },
     ),
   );
 }
 
-type LocatedQuantity = WrittenQuantity & { range: Range };
+type LocatedText = WrittenQuantity & { range: Range };
 
-function findQuantities(document: TextDocument, folders: ConfigurationFolders, within: Range): LocatedQuantity[] {
+function findQuantities(document: TextDocument, folders: ConfigurationFolders, within: Range): LocatedText[] {
+  return locate(document, listQuantities(document.getText(), isConfigurationDocument(document, folders)), within);
+}
+
+function findMisspelledNames(document: TextDocument, folders: ConfigurationFolders, within: Range): LocatedText[] {
+  const names = isConfigurationDocument(document, folders) ? listMisspelledNames(document.getText()) : [];
+  const fixes = names.map((each) => ({ ...each, label: undefined, replacement: `"${each.intended}"` }));
+  return locate(document, fixes, within);
+}
+
+function locate(document: TextDocument, texts: readonly WrittenQuantity[], within: Range): LocatedText[] {
   const start = document.offsetAt(within.start);
   const end = document.offsetAt(within.end);
-  return listQuantities(document.getText(), isConfigurationDocument(document, folders))
+  return texts
     .filter(({ offset, length }) => offset <= end && offset + length >= start)
     .map((each) => ({
       ...each,
@@ -57,7 +70,7 @@ function findQuantities(document: TextDocument, folders: ConfigurationFolders, w
 
 function createFix(
   document: TextDocument,
-  { range, label, replacement }: LocatedQuantity,
+  { range, label, replacement }: LocatedText,
   diagnostics: readonly Diagnostic[],
 ): CodeAction | undefined {
   if (replacement === undefined) return undefined;

@@ -105,7 +105,7 @@ describe('configuration files as users save them', () => {
     ['quotes.json', "{'name': 'A', 'subjects': ['a']}", /straight double quotes/],
     ['brace.json', '  "name": "A",\n  "subjects": ["a"]\n}', /not valid JSON/],
     ['case.json', { name: 'A', Name: 'B', Subjects: ['a'] }, /both "name" and "Name"/],
-    ['camel.json', { durableName: 'A', ackPolicy: 'none' }, /field names of the JetStream API/],
+    ['camel.json', { durableName: 'A', ackPolicy: 'none' }, /Did you mean "durable_name"/],
     ['nameless.json', { subjects: ['a'] }, /does not specify a stream name/],
     ['list.json', [stream('A'), stream('B')], /Deploy it as usual, then export/],
     ['wrapped.json', { streams: [stream('A')] }, /Deploy it as usual, then export/],

@@ -1,5 +1,5 @@
 import { isServerPatchAtLeast, isServerVersionAtLeast } from '../../../util/serverVersion';
-import { formatDuration } from '../../../util/text/format';
+import { formatDuration, formatFirstNames } from '../../../util/text/format';
 import { mirrorAndSourcesOf } from '../../names/origins';
 import { subjectsOverlap } from '../../names/subjects';
 import { integerField, objectArrayField, objectField, stringArrayField, stringField } from '../server/normalForm';
@@ -7,7 +7,7 @@ import { collectViolations, type ConfigurationRule, type RuleInput, type RuleVio
 import { isLiteralSubject, isValidSubject } from '../server/subjectChecks';
 
 /**
- * The common rules of the server's own validation (`checkStreamCfg`), for a plan whose user may not request that validation.
+ * The common rules of the server's own validation (`checkStreamCfg`), which reports only one mistake, and which a user may be denied.
  * The error code is 10052 unless the message names another.
  */
 export const validatedStreamRules: readonly ConfigurationRule[] = [
@@ -27,9 +27,8 @@ function checkDurations({ desired, server: { version } }: RuleInput): RuleViolat
   const age = integerField(desired, 'max_age');
   const window = integerField(desired, 'duplicate_window');
   const markerTtl = integerField(desired, 'subject_delete_marker_ttl');
-  const unit = 'Durations are in nanoseconds.';
   return collectViolations([
-    [age !== 0n && age < minDurationNanos, 'max_age', `max_age must be 0 or at least 100 ms. ${unit}`],
+    [age !== 0n && age < minDurationNanos, 'max_age', 'max_age must be 0 or at least 100 ms.'],
     [
       age >= minDurationNanos && window > age,
       'max_age duplicate_window',
@@ -38,12 +37,12 @@ function checkDurations({ desired, server: { version } }: RuleInput): RuleViolat
     [
       window !== 0n && window !== age && window < minDurationNanos,
       'duplicate_window',
-      `duplicate_window must be 0 or at least 100 ms. ${unit}`,
+      'duplicate_window must be 0 or at least 100 ms.',
     ],
     [
       markerTtl !== 0n && markerTtl < minMarkerTtlNanos && isServerVersionAtLeast(version, 12),
       'subject_delete_marker_ttl',
-      `subject_delete_marker_ttl must be 0 or at least 1 s. ${unit}`,
+      'subject_delete_marker_ttl must be 0 or at least 1 s.',
     ],
   ]);
 }
@@ -149,7 +148,7 @@ function checkOrigins({ desired, server: { streams } }: RuleInput): RuleViolatio
 
 function checkSubjects({ desired, server: { version } }: RuleInput): RuleViolation[] {
   const subjects = stringArrayField(desired, 'subjects');
-  const invalid = subjects.find((subject) => !isValidSubject(subject));
+  const invalid = subjects.filter((subject) => !isValidSubject(subject));
   // A stream can have thousands of literal subjects, which only overlap if they are equal.
   const patterns = subjects.filter((subject) => !isLiteralSubject(subject));
   const seen = new Set<string>();
@@ -160,7 +159,7 @@ function checkSubjects({ desired, server: { version } }: RuleInput): RuleViolati
   );
   const destination = stringField(objectField(desired, 'republish') ?? {}, 'dest');
   return collectViolations([
-    [invalid !== undefined, 'subjects', `${JSON.stringify(invalid)} is not a valid subject. Correct it.`],
+    [invalid.length > 0, 'subjects', describeInvalidSubjects(invalid)],
     [
       overlapping !== undefined,
       'subjects',
@@ -177,4 +176,13 @@ function checkSubjects({ desired, server: { version } }: RuleInput): RuleViolati
       `The stream would store its own republished messages, because ${destination} overlaps its subjects. Choose another dest.`,
     ],
   ]);
+}
+
+function describeInvalidSubjects(subjects: readonly string[]): string {
+  const names = formatFirstNames(
+    subjects.map((each) => JSON.stringify(each)),
+    5,
+  );
+  const problem = subjects.length === 1 ? 'is not a valid subject' : 'are not valid subjects';
+  return `${names} ${problem}. A subject has no spaces or empty tokens, and > only as its last token.`;
 }

@@ -1,3 +1,4 @@
+import { describeShortDuration } from '../../../config/fields/describeShortDuration';
 import { withoutApplyMark } from '../../../config/fields/marks';
 import { effectiveFiltersOf } from '../../../config/fields/consumerSettings';
 import { isSameValue } from '../../../config/fields/differences';
@@ -35,14 +36,21 @@ export function describeConsequences(
   const { kind, stream } = item.change;
   const { live, wanted } = item;
   const fewerReplicas = describeReplicaChange(item) ?? [];
-  if (kind === 'consumer') return [fewerReplicas, describeConsumerConsequences(live, wanted, server)].flat();
+  const shortDurations = describeShortDurations(item);
+  if (kind === 'consumer')
+    return [shortDurations, fewerReplicas, describeConsumerConsequences(live, wanted, server)].flat();
   const desired = withStreamDefaults(wanted, server.version);
   const info = liveStreams.get(stream);
   const tooFewServers = describeServerShortage(item, server);
   if (info === undefined)
-    return [...tooFewServers, ...describeSourceConsequences(undefined, desired, server, liveStreams)];
+    return [
+      ...shortDurations,
+      ...tooFewServers,
+      ...describeSourceConsequences(undefined, desired, server, liveStreams),
+    ];
   const current = withStreamDefaults(withoutApplyMark(info.config), server.version);
   return [
+    ...shortDurations,
     ...tooFewServers,
     ...[fewerReplicas].flat(),
     ...describeSourceConsequences(current, desired, server, liveStreams),
@@ -59,6 +67,14 @@ export function describeConsequences(
     ...describeFullStream(current, desired, info),
     ...describeInheritedThreshold(current, desired, server),
   ];
+}
+
+/** The server accepts some durations of less than a millisecond, such as an `ack_wait` of 30. */
+function describeShortDurations({ change: { kind, changes, values = [] } }: PlannedConfiguration): string[] {
+  return [...values, ...changes.map(({ field, to }) => ({ field, value: to }))].flatMap((each) => {
+    const advice = describeShortDuration(kind, each, 1_000_000);
+    return advice === undefined ? [] : `${each.field} is less than a millisecond. ${advice}`;
+  });
 }
 
 /** Returns the failure that a stream or consumer no longer survives if its update removes replicas. */

@@ -13,14 +13,17 @@ export async function locateRejections(items: readonly PlannedConfiguration[]): 
 }
 
 async function locateRejection(item: PlannedConfiguration): Promise<PlannedConfiguration> {
-  const { change, source } = item;
+  const { change, source, errorFields } = item;
   const fields = change.changes.flatMap(({ field, verdict }) => (verdict === 'refused' ? field : []));
-  const isRejected = change.action === 'refused' && (fields.length > 0 || change.error?.code === 'serverError');
+  const isRejected = change.action === 'refused' && (fields.length > 0 || errorFields !== undefined);
   if (!isRejected || change.recreation !== undefined || source.sha256 === undefined) return item;
   // The file is read again, because keeping the positions of every valid file would cost memory in each plan.
   const text = await storageOf(source.file)
     .read(source.file, maxConfigurationBytes)
     .then((bytes) => decodeConfiguration(bytes, source.file))
     .catch(skipUnlessCanceled);
-  return { ...item, change: { ...change, rejectedLines: findFieldLines(text ?? '', fields) } };
+  return {
+    ...item,
+    change: { ...change, rejectedLines: findFieldLines(text ?? '', [...fields, ...(errorFields ?? [])]) },
+  };
 }

@@ -60,6 +60,8 @@ export interface PlannedConfiguration {
   liveStream?: StreamConfig;
   /** Configuration to send. */
   wanted: StreamConfig | ConsumerConfig;
+  /** The fields of the file that `change.error` is about. Absent if the file is not its cause. */
+  errorFields?: readonly string[];
   /** The server whose defaults were applied. The same defaults are used to check its response. */
   server: ServerDefaults;
   /** The state on which the steps of its stream depend. Absent if the item is not sent, or its stream is recreated. */

@@ -1,4 +1,5 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
+import { streamFields } from '../../../config/fields/fieldOrder';
 import { hasApplyMark, withoutApplyMark } from '../../../config/fields/marks';
 import { entityKey } from '../../../config/names/entityKey';
 import { originStreamNamesOf, relatedStreamName } from '../../../config/names/origins';
@@ -8,7 +9,11 @@ import { configurationToSend, evaluateCreate, type RuleContext } from '../../../
 import { newestServerDefaults, type ServerDefaults } from '../../../config/verdict/formatToMatch';
 import { listCustomValues } from '../../../config/verdict/listCustomValues';
 import type { AccountStreams } from '../../../config/verdict/server/accountStreams';
-import { findConsumerCommand, findStreamCommand } from '../../../config/verdict/server/publishedCommands';
+import {
+  findConsumerCommand,
+  findStreamCommand,
+  type PublishedCommand,
+} from '../../../config/verdict/server/publishedCommands';
 import { BackupError, toPlainError } from '../../../errors';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
@@ -16,6 +21,7 @@ import type { FieldChange, JudgedBy, PlanAction, PlannedChange } from '../../../
 import { throwIfAborted } from '../../../util/async/abort';
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
+import { findClosestNames } from '../../../util/text/findClosestNames';
 import { findUnfinishedRestoreError } from '../../journal/unfinishedRestores';
 import { findLimitedValues } from '../../steps/findLimitedValues';
 import { findLiveConfig } from '../read/liveAccount';
@@ -51,6 +57,8 @@ export class Planner {
   private readonly consumers: Map<string, Map<string, ConsumerConfig>>;
   /** Names of the streams that the items planned so far create or update. */
   private readonly changedStreams = new Set<string>();
+  /** Names of the streams that exist or have a configuration in the plan. */
+  private streamNames = new Set<string>();
   /** The configurations to which the plan updates existing consumers, by {@link entityKey}. */
   private updatedConsumers = new Map<string, JsonObject>();
 
@@ -83,6 +91,8 @@ export class Planner {
     const yielder = new EventLoopYielder();
     const planned: PlannedConfiguration[] = [];
     const updated = updateStreams ? sources.filter((each) => each.kind === 'consumer' && !this.refused.has(each)) : [];
+    const withFile = sources.flatMap(({ kind, stream }) => (kind === 'stream' ? stream : []));
+    this.streamNames = new Set([...this.live.streams.keys(), ...withFile]);
     this.updatedConsumers = new Map(updated.map((each) => [entityKey(each), each.config]));
     for (const { source } of await sortIntoSendingOrder(
       sources.map((source) => this.toOutgoingConfiguration(source)),
@@ -147,8 +157,11 @@ export class Planner {
     });
     const readError = this.findReadError(source);
     if (readError !== undefined) return createItem('refused', [], readError);
-    const command = this.findPublishedCommandError(source, live);
-    if (command !== undefined) return createItem('refused', [], command);
+    const command = this.findPublishedCommand(source, live);
+    if (command !== undefined) {
+      const label = formatEntityLabel(source).replace(/^./, (letter) => letter.toUpperCase());
+      return { ...createItem('refused', [], publishedCommandError(label, command)), errorFields: [command.field] };
+    }
     if (live === undefined) return this.planCreate(source, createItem);
     const server = this.buildRuleContext(source);
     const compared = compareWithServer(source.kind, live, source.config, server);
@@ -202,7 +215,7 @@ export class Planner {
     const rejection = new BackupError('serverError', `${serverMessage} Correct its configuration.`, {
       serverCode: validation.code,
     });
-    return createItem('refused', changes, rejection);
+    return { ...createItem('refused', changes, rejection), errorFields: [] };
   }
 
   private determineVerdictSource(
@@ -231,23 +244,20 @@ export class Planner {
     if (!others.some((name) => this.changedStreams.has(name))) return { answer: validation };
     // The local rules know the replicas that the stream will have when its consumer is sent.
     if (!validation.valid && replicaRuleCodes.includes(validation.code)) return {};
-    return { answer: { ...validation, changing: true } };
+    // The rejection of a creation is then a warning, which says that the earlier changes may resolve it.
+    const fields = findLiveConfig(this.live, source) === undefined && { fields: [] };
+    return { answer: { ...validation, ...fields, changing: true } };
   }
 
-  /**
-   * Returns an error if the configuration would make the server publish commands, unless the live configuration already
-   * does so on the same subject.
-   */
-  private findPublishedCommandError(
+  /** Returns the commands that a configuration would make the server publish, unless the live configuration already does. */
+  private findPublishedCommand(
     source: SourceConfiguration,
     live: JsonObject | undefined,
-  ): BackupError | undefined {
+  ): PublishedCommand | undefined {
     const findCommand = source.kind === 'stream' ? findStreamCommand : findConsumerCommand;
     const command = findCommand(source.config, this.server.apiPrefix);
     if (command === undefined || command.byMessages) return undefined;
-    if (live !== undefined && findCommand(live, this.server.apiPrefix)?.subject === command.subject) return undefined;
-    const entityLabel = formatEntityLabel(source);
-    return publishedCommandError(`${entityLabel.charAt(0).toUpperCase()}${entityLabel.slice(1)}`, command);
+    return live && findCommand(live, this.server.apiPrefix)?.subject === command.subject ? undefined : command;
   }
 
   /**
@@ -268,14 +278,18 @@ export class Planner {
     source: SourceConfiguration,
     createItem: (action: PlanAction, changes: FieldChange[], error?: BackupError) => PlannedConfiguration,
   ): PlannedConfiguration {
-    if (source.kind === 'consumer' && this.streams.find(source.stream) === undefined) {
-      const text =
-        `Consumer ${source.consumer} requires stream ${source.stream}, which does not exist on the server and is not ` +
-        `created by this plan.`;
-      return createItem('refused', [], new BackupError('streamNotFound', text));
-    }
     const server = this.buildRuleContext(source);
     const changes = evaluateCreate(source.kind, source.config, server);
+    if (source.kind === 'consumer' && server.stream === undefined) {
+      // If the stream has a file, the mistake is in that file.
+      const hasFile = this.streamNames.has(source.stream);
+      const [similar] = hasFile ? [] : findClosestNames(source.stream, this.streamNames);
+      const text =
+        `Consumer ${source.consumer} requires stream ${source.stream}, which does not exist on the server and is not ` +
+        `created by this plan.${similar === undefined ? '' : ` Did you mean ${similar}?`}`;
+      const item = createItem('refused', changes, new BackupError('streamNotFound', text));
+      return hasFile ? item : { ...item, errorFields: streamFields };
+    }
     const item = this.createItemUnlessRejected(source, createItem, 'create', changes, server);
     if (item.change.action === 'refused') return item;
     const values = listCustomValues(source.kind, item.wanted, server).filter(

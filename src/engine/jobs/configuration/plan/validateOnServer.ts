@@ -1,9 +1,11 @@
+import { isSameValue } from '../../../config/fields/differences';
 import { entityKey } from '../../../config/names/entityKey';
 import {
   configurationToSend,
   isDecodableByServer,
   type ServerValidation,
 } from '../../../config/verdict/evaluateConfiguration';
+import { toNormalForm } from '../../../config/verdict/server/normalForm';
 import { isBackupError, messageOf } from '../../../errors';
 import type { JsonObject, StreamConfig } from '../../../model';
 import { dryRunConsumer, dryRunStream, type DryRunResult } from '../../../nats/api/dryRun';
@@ -35,7 +37,7 @@ export interface ValidationRequest {
   wanted: JsonObject;
   /** Current configuration on the server. Undefined if the stream or consumer is to be created. */
   live?: JsonObject;
-  /** Names of the changed fields. */
+  /** Names of the fields among which the cause of a rejection is searched. */
   changed: readonly string[];
 }
 
@@ -57,7 +59,8 @@ export async function validatePlanOnServer(
     if (!shouldValidate(api, item)) continue;
     const { wanted, live } = item;
     const { kind, stream, consumer, changes } = item.change;
-    const changed = [...new Set(changes.map(({ field }) => field.split('.')[0] ?? field))];
+    const fields = live === undefined ? Object.keys(wanted) : changes.map(({ field }) => field.split('.')[0] ?? field);
+    const changed = [...new Set(fields)];
     const entity = { kind, stream, ...(consumer === undefined ? {} : { consumer }) };
     requests.push({ ...entity, wanted, changed, ...(live === undefined ? {} : { live }) });
   }
@@ -135,15 +138,20 @@ export class ServerValidator {
 
   /**
    * Returns the fields that cause the same error when changed on their own. Returns none if the server rejects the
-   * current configuration with that error too.
+   * current configuration with that error too. A creation starts from the fields that others depend on.
    */
   private async findRejectedFields(
     request: ValidationRequest,
     { text, code }: DryRunResult & { valid: false },
   ): Promise<readonly string[]> {
     const { kind, live, wanted, changed } = request;
-    if (live === undefined) return [];
-    const currentConfig = configurationToSend(kind, live, this.api.rules.version);
+    if (changed.length === 0) return [];
+    const basicFields = Object.entries(wanted).filter(([field]) =>
+      /^((durable_)?name|ack_policy|deliver_subject)$/.test(field),
+    );
+    const currentConfig = configurationToSend(kind, live ?? Object.fromEntries(basicFields), this.api.rules.version);
+    const current = toNormalForm(kind, currentConfig);
+    const desired = toNormalForm(kind, wanted);
     const causesSameError = async (config: JsonObject) => {
       const validation = await this.send(request, config);
       return !validation.valid && validation.code === code && validation.text === text;
@@ -151,6 +159,7 @@ export class ServerValidator {
     if (await causesSameError(currentConfig)) return [];
     const rejected: string[] = [];
     for (const field of changed) {
+      if (live === undefined && isSameValue(field, current[field], desired[field])) continue;
       // A field set to undefined is omitted from the request.
       if (await causesSameError({ ...currentConfig, [field]: wanted[field] })) rejected.push(field);
     }

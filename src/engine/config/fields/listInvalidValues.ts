@@ -3,31 +3,30 @@ import type { JsonObject, JsonValue } from '../../model';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { typeNames, type Field } from './fieldTypes';
 import { parseFieldQuantity } from './parseFieldQuantity';
-import { findIntendedChoice, formatFieldPath, locateUnreadableValue, type UnreadableValue } from './unreadableValue';
+import { findIntendedChoice, formatFieldPath, listUnreadableValues, type UnreadableValue } from './unreadableValue';
 
 /** Maximum number of characters of a value that a message quotes. */
 const maxQuotedLength = 100;
 
 /**
- * Finds the first value, at any depth, that no server can decode. An unknown enum value is accepted unless it is a
+ * Lists the values, at any depth, that no server can decode. An unknown enum value is accepted unless it is a
  * misspelling of a known one, because a newer server may support it.
  *
- * @returns The value's position, and message text that follows the name of the file.
+ * @returns Each value's position, and message text that follows the name of the file.
  */
-export function findInvalidValue(
+export function listInvalidValues(
   kind: ConfigurationKind,
   config: JsonObject,
-): { path: UnreadableValue['path']; message: string } | undefined {
-  const found = locateUnreadableValue(kind, config, true);
-  if (found === undefined) return undefined;
-  const { path, field, value } = found;
-  const name = formatFieldPath(found);
-  const correction = suggestValue(field, value, (text) => parseFieldQuantity(kind, name.split('.'), text));
-  const advice =
-    correction === undefined || stringifyJson(value).length > maxQuotedLength
-      ? ''
-      : ` Write ${correction} instead of ${stringifyJson(value)}.`;
-  return { path, message: `has an invalid value for "${name}": it must be ${describeType(field)}.${advice}` };
+): { path: UnreadableValue['path']; message: string }[] {
+  return listUnreadableValues(kind, config, true).map(({ path, field, value }) => {
+    const name = formatFieldPath({ path });
+    const correction = suggestValue(field, value, (text) => parseFieldQuantity(kind, name.split('.'), text));
+    const advice =
+      correction === undefined || stringifyJson(value).length > maxQuotedLength
+        ? ''
+        : ` Write ${correction} instead of ${stringifyJson(value)}.`;
+    return { path, message: `has an invalid value for "${name}": it must be ${describeType(field)}.${advice}` };
+  });
 }
 
 function describeType({ type, unit }: Field): string {

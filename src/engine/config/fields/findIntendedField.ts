@@ -1,0 +1,38 @@
+import type { JsonObject } from '../../model';
+import type { ConfigurationKind } from '../../results/configurationResults';
+import { findClosestNames } from '../../util/text/findClosestNames';
+import { fieldsOf, listInMembers, memberFields, type FieldTable } from './knownFields';
+
+/**
+ * Returns the known field of which an unknown name is probably a misspelling: it is one edit away, apart from letter case and
+ * separators. Returns undefined for a known name.
+ */
+export function findIntendedName(name: string, fields: FieldTable): string | undefined {
+  if (Object.hasOwn(fields, name)) return undefined;
+  const fold = (word: string) => word.replace(/[\s_-]/g, '');
+  const known = Object.keys(fields);
+  const [closest] = findClosestNames(fold(name), known.map(fold), 1);
+  return known.find((field) => fold(field) === closest);
+}
+
+/** Calls {@link findIntendedName} for the last name of a dotted path, such as `mirror.opt_start_sq`. */
+export function findIntendedField(kind: ConfigurationKind, path: string): string | undefined {
+  const [name = '', parent] = path.split('.').reverse();
+  if (parent === undefined) return findIntendedName(name, fieldsOf(kind));
+  return findIntendedName(name, Object.hasOwn(memberFields, parent) ? memberFields[parent]! : {});
+}
+
+/** A property whose name is a misspelling of the field `intended`. */
+interface MisspelledField {
+  /** Property names and array indexes that lead to the property. */
+  path: (string | number)[];
+  intended: string;
+}
+
+/** Lists the misspelled fields at any depth. */
+export function listMisspelledFields(object: JsonObject, fields: FieldTable): MisspelledField[] {
+  return Object.entries(object).flatMap(([name, value]) => {
+    const intended = findIntendedName(name, fields);
+    return intended === undefined ? listInMembers(name, value, listMisspelledFields) : { path: [name], intended };
+  });
+}
