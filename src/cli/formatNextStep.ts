@@ -133,6 +133,7 @@ function toCommand(
         saves: 'records',
       };
     case 'assess':
+      if (invocation.command === 'assess') return undefined;
       return { goal: 'see the steps that recover the servers', words: ['assess'] };
     case 'acceptLoss':
       return {

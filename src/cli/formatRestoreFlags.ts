@@ -58,6 +58,7 @@ export function formatRestoreFlags(step: RestoreStep, invocation: Invocation): s
     ...kept,
     ...selectCorrections(step),
     ...(step.renameTo !== undefined && { 'rename-to': step.renameTo }),
+    ...(step.keepsOutputs && { 'keep-outputs': true }),
     ...(step.needsSubjects && { config: '<FILE WITH NEW SUBJECTS>' }),
   };
   return [

@@ -99,6 +99,8 @@ export interface RestoreStep {
   /** Streams that the replace may delete without a safety backup if they do not respond. */
   assumeLost?: string[];
   renameTo?: string;
+  /** True if the renamed stream keeps its push consumers, `republish` and schedules active. */
+  keepsOutputs?: true;
   /** The mirror whose later messages a merge adds. */
   fromMirror?: string;
   /** True if the user must give the renamed stream other subjects, because its original exists. */

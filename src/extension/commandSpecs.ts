@@ -104,6 +104,7 @@ const specs = {
   toggleMessageBytes: { group: 'messages', effect: 'local' },
 
   applyPlan: { group: 'plan', effect: 'destroys', selection: 'required' },
+  applyPlanAndMerge: { group: 'plan', effect: 'destroys', selection: 'required' },
   applyPlanCreations: { group: 'plan', effect: 'writes', selection: 'required' },
   cancelPlan: { group: 'plan', effect: 'local', selection: 'required' },
   showPlanDifferences: { group: 'plan', effect: 'local', selection: 'required' },

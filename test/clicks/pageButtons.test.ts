@@ -64,6 +64,35 @@ describe('the buttons and colors of text pages', () => {
     await expectInEditor(/^Plan for context shop/);
   }
 
+  it('undoes an apply and merges its deleted messages from the Backups view after a reload', async () => {
+    await openPlan(100);
+    await locatePageButton(vscode, 'Apply (1)').click();
+    await vscode.answerDialog('Back Up and Delete…');
+    await vscode.typeInput('ORDERS');
+    await vscode.waitForNotification(/400 messages deleted/);
+    await vscode.reloadWithoutShutdown();
+    await vscode.openContainer('JetStream');
+    await vscode.expandTreeRow('Backups', /^Exported files/);
+    await vscode.expandTreeRow('Backups', /^Previous configurations/);
+    await vscode.runContextMenuEntry(
+      'Backups',
+      /^Before .*ORDERS: max_msgs/,
+      'Apply Configuration (Create or Update)…',
+    );
+    await locatePageButton(vscode, 'Undo and Merge…').waitFor();
+    await vscode.screenshot('undo-and-merge');
+    await locatePageButton(vscode, 'Undo and Merge…').click();
+    await vscode.typeInput('ORDERS');
+    await vscode.waitForNotification(/Configuration of shop: 1 updated/);
+    await vscode.screenshot('undo-and-merge-done');
+    const { config, state } = await withClient(server.url, (_, jsm) => jsm.streams.info('ORDERS'));
+    assert.deepEqual([config.max_msgs, state.messages], [-1, 500]);
+    await vscode.clickNotification(/Configuration of shop: 1 updated/, 'Export Configuration…');
+    await vscode.answerDialog('Overwrite');
+    const file = temp('workspace', 'jetstream-backups', 'shop', 'config', 'stream_ORDERS.json');
+    await eventually(() => assert.match(readFileSync(file, 'utf8'), /"max_msgs": -1/));
+  });
+
   it('applies a harmless plan with one click, and undoes it by keyboard', async () => {
     await openPlan(100_000);
     const apply = locatePageButton(vscode, 'Apply (1)');

@@ -12,6 +12,7 @@ const stream = `{
   "max_age": "7d",
   "max_bytes": 1073741824,
   "max_msgs": -1,
+  "max_consumer": 5,
   "duplicate_window": 120000000000,
   "consumer_limits": { "inactive_threshold": 5400000000000 }
 }
@@ -49,6 +50,9 @@ describe('durations and sizes in the editor', () => {
     await waitForText(/1073741824 ?1\.0 GiB[^]*-1 ?unlimited[^]*5400000000000 ?1 h 30 min/);
     await applyFix('7d', 'Change "7d" to 604800000000000 (7 d)');
     await waitForText(/"max_age": 604800000000000 ?7 d,/);
+
+    await applyFix('max_consumer', 'Change "max_consumer" to "max_consumers"');
+    await waitForText(/"max_consumers": 5/);
 
     await open('new.json');
     await waitForText(/1000000000 ?1 s, 30000000000 ?30 s/);

@@ -34,5 +34,9 @@ export async function runDrift(invocation: Invocation, ctx: OperationContext): P
   const excludeConsumers = invocation.flags['exclude-consumer'];
   const comparison = await compareConfiguration({ ...request, overrides, excludeConsumers }, ctx);
   const result = toDriftResult(comparison);
-  return { ...assessDrift(result, streams, isWholeFolder(comparison.source, request)), result };
+  const isBackup = comparison.source.kind === 'set' || comparison.source.kind === 'streamFolder';
+  return {
+    ...assessDrift(result, streams, { canDelete: isWholeFolder(comparison.source, request), isBackup }),
+    result,
+  };
 }

@@ -208,6 +208,8 @@ export interface RestoreConfigurationResult {
   deleted?: AppliedDeletion[];
   /** Folder with the previous configurations of the affected streams and consumers. Applying it undoes the updates. */
   saved?: string;
+  /** For a successful undo, what it has not brought back, such as deleted messages. Absent if there is nothing. */
+  afterUndo?: Advice[];
 }
 
 /** A file whose stream or consumer no longer exists, identified by its content at the time it was reported. */

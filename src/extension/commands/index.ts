@@ -98,7 +98,12 @@ export function createCommands(
   const folderPrompts = new FolderPrompts(services, contextPrompts, matchPrompts);
   const targetPrompts = new TargetPrompts(services, contextPrompts, folderPrompts);
   const fileRequests = new FileRequests(services, targetPrompts, matchPrompts);
-  const configurationPrompts = new ConfigurationPrompts(services, fileRequests, writePrompts);
+  const configurationPrompts = new ConfigurationPrompts(
+    services,
+    fileRequests,
+    writePrompts,
+    (permit, backup): Promise<boolean> => restorePrompts.mergeSafetyBackup(permit, backup),
+  );
   const configurationBackups = new ConfigurationBackupPrompts(
     services,
     backupPrompts,
@@ -116,7 +121,13 @@ export function createCommands(
     services.comparisons,
     requests,
   );
-  const restorePrompts = new RestorePrompts(services, contextPrompts, review, configurationPrompts, writePrompts);
+  const restorePrompts: RestorePrompts = new RestorePrompts(
+    services,
+    contextPrompts,
+    review,
+    configurationPrompts,
+    writePrompts,
+  );
   const copyPrompts = new CopyPrompts(services, contextPrompts, writePrompts, restorePrompts);
   const promotionPrompts = new PromotionPrompts(
     services.promotions,

@@ -5,6 +5,7 @@ import {
   countChanges,
   isSent,
   listConfirmations,
+  listStepsBeforeUndo,
   type ConfigurationPlan,
   type PlanAction,
   type PlannedChange,
@@ -13,7 +14,7 @@ import { escapeInvisible } from '../../engine/helpers';
 import type { CommandNameIn } from '../commandSpecs';
 import { commandId } from '../ids';
 import { renderPlannedConfiguration, hasChanges } from '../services/documents/planDiffs';
-import type { PlanPage, PlanPages } from '../services/documents/planPages';
+import { listUndoAdvice, type PlanPage, type PlanPages } from '../services/documents/planPages';
 import { createCommandTarget } from '../ui/commandTarget';
 import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';
@@ -57,8 +58,14 @@ function buildDecisionButtons(page: PlanPage): PageButton[] {
     ...(listConfirmations(plan).some(({ kind }) => kind !== 'recreates') ? {} : buildClickConfirmation(page, changes)),
   };
   const canRecreate = plan.items.some(({ change }) => change.recreation === 'offered');
+  const applyButtons = plan.undo?.merges.length
+    ? [
+        { ...createButton(page, t('Undo and Merge…'), 'applyPlanAndMerge'), isPrimary: true as const },
+        { ...apply, title: t('Only Undo ({0})', countChanges(plan)), isPrimary: false },
+      ]
+    : [apply];
   return [
-    ...(hasChanges(page) ? [apply] : []),
+    ...(hasChanges(page) ? applyButtons : []),
     ...(canRecreate ? [createButton(page, t('Recreate…'), 'planRecreation')] : []),
     createButton(page, t('Cancel'), 'cancelPlan'),
   ];
@@ -96,13 +103,19 @@ function buildReviewButtons(page: PlanPage): PageButton[] {
 
 /** Builds the buttons for the first steps that the plan advises, or that bring back the streams, consumers and messages that it has deleted. */
 function buildAdviceButtons(page: PlanPage): PageButton[] {
-  const { plan, state, result, unreturned = [] } = page;
+  const { plan, state, result } = page;
   const toButtons = (holders: Parameters<typeof collectSteps>[0]) =>
     toStepButtons(collectSteps(holders).slice(0, maxAdviceButtons), plan.context);
-  if (state === 'applied') return toButtons([...unreturned, ...(result?.deleted ?? []), ...(result?.applied ?? [])]);
+  if (state === 'applied' && result !== undefined)
+    return toButtons([...listUndoAdvice(page), ...(result.deleted ?? []), ...listStepsBeforeUndo(result)]);
   if (state !== 'open') return [];
   return [
-    ...toButtons([...listChanges(plan, 'create'), ...plan.problems, ...(plan.warnings ?? [])]),
+    ...toButtons([
+      ...(hasChanges(page) ? [] : listUndoAdvice(page)),
+      ...listChanges(plan, 'create'),
+      ...plan.problems,
+      ...(plan.warnings ?? []),
+    ]),
     ...((plan.onlyOnServer ?? plan.deletions)
       ? [createButton(page, t('Delete Items Without Files…'), 'planDeletions')]
       : []),

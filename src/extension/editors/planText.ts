@@ -9,7 +9,8 @@ import {
   type RestoreConfigurationResult,
 } from '../../engine';
 import { groupDigits } from '../../engine/helpers';
-import type { PlanPage } from '../services/documents/planPages';
+import { hasChanges } from '../services/documents/planDiffs';
+import { listUndoAdvice, type PlanPage } from '../services/documents/planPages';
 import { confirmationTexts } from '../ui/texts/confirmationTexts';
 import { describeOnlyOnServer } from '../ui/texts/describeOnlyOnServer';
 import { describeSources } from '../ui/texts/describeSource';
@@ -88,7 +89,8 @@ export function renderPlan(
     styled(selectSummaryStyle(page, entries), describePlanState(page, entries)),
     ...renderDeletionWarning(page).map((text) => styled('error', text)),
     ...renderPlanWarning(page),
-    ...(page.unreturned ?? []).map(({ text }) => styled('warning', `⚠ ${text}`)),
+    ...listUndoAdvice(page).map(({ text }) => styled('warning', `⚠ ${text}`)),
+    ...renderMergeOffer(page),
     ...(result?.saved === undefined
       ? []
       : [t('The previous configuration is saved in {0}.', toRelativePath(result.saved))]),
@@ -102,6 +104,17 @@ export function renderPlan(
   ].map(escapeLine);
 }
 
+function renderMergeOffer(page: PlanPage): string[] {
+  const streams = page.plan.undo?.merges.map(({ stream }) => stream) ?? [];
+  if (page.state !== 'open' || streams.length === 0 || !hasChanges(page)) return [];
+  return [
+    t(
+      'Undo and Merge brings them back: after the undo, {0} will be paused, backed up and recreated with its current messages and all those of the safety backup.',
+      formatFirstNames(streams, 3),
+    ),
+  ];
+}
+
 function renderButtons(buttons: readonly PageButton[]): PageLine[] {
   return buttons.length === 0 ? [] : [...arrangeButtons(buttons), ''];
 }
@@ -112,15 +125,13 @@ function needsNoRemark({ part, change }: PlanEntry): boolean {
 }
 
 /** Returns the style of the summary, which is a success only if the server stored every change as it was sent. */
-function selectSummaryStyle(
-  { state, plan, unreturned = [] }: PlanPage,
-  entries: readonly PlanEntry[],
-): LineStyle | undefined {
+function selectSummaryStyle(page: PlanPage, entries: readonly PlanEntry[]): LineStyle | undefined {
+  const { state, plan } = page;
   if (entries.some(({ part }) => part === 'failed')) return 'error';
   if (state !== 'applied') return undefined;
   const isIncomplete = ({ part, differences }: PlanEntry) =>
     part === 'refused' || part === 'notSent' || differences.length > 0;
-  return plan.problems.length + unreturned.length > 0 || entries.some(isIncomplete) ? 'warning' : 'success';
+  return plan.problems.length + listUndoAdvice(page).length > 0 || entries.some(isIncomplete) ? 'warning' : 'success';
 }
 
 /** Returns the page without the result of a failed attempt if the user has since started another attempt. */

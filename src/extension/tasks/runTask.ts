@@ -2,6 +2,7 @@ import type { CancellationToken, WorkspaceFolder } from 'vscode';
 import {
   assessBackup,
   assessDrift,
+  identifySource,
   assessDrill,
   assessVerification,
   BackupError,
@@ -113,7 +114,8 @@ async function checkDrift(definition: RawOptions, run: TaskRun): Promise<RunRepo
     openDiffs: false,
     token: run.token,
   };
-  return assessDrift(await run.verbs.compareWithLive(options), streams);
+  const result = await run.verbs.compareWithLive(options);
+  return assessDrift(result, streams, { isBackup: (await identifySource(source)).set !== undefined });
 }
 
 /** Returns the context's mapped folder, unless the task names a backup folder of its own. */

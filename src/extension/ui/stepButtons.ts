@@ -46,8 +46,8 @@ const reviewActions = {
 } satisfies Record<NonNullable<RestoreStep['existing']>, RowAction | undefined>;
 
 /** Returns the action that the review preselects for the existing streams of a step. */
-export function actionOfStep({ existing = 'fail', renameTo }: RestoreStep): RowAction | undefined {
-  return renameTo === undefined ? reviewActions[existing] : 'rename';
+export function actionOfStep({ existing = 'fail', renameTo, keepsOutputs }: RestoreStep): RowAction | undefined {
+  return renameTo === undefined || keepsOutputs ? reviewActions[existing] : 'rename';
 }
 
 /**
@@ -166,6 +166,7 @@ function toCommand(
     case 'saveConfiguration':
       return { id: 'backupConfiguration', targets: select(step.streams) };
     case 'applyPlan':
+      return { id: 'restoreConfiguration', targets: [{ source: step.source }], title: t('Apply Files…') };
     case 'undoPlan':
     case 'recreate':
       return { id: 'restoreConfiguration', targets: [{ source: step.source }] };
@@ -242,7 +243,15 @@ function formatTitle({ id, targets }: StepCommand): string {
   }
 }
 
-function formatRestoreTitle({ source, streams = [], existing, renameTo, fromMirror }: RestoreStep): string | undefined {
+function formatRestoreTitle({
+  source,
+  streams = [],
+  existing,
+  renameTo,
+  keepsOutputs,
+  fromMirror,
+}: RestoreStep): string | undefined {
+  if (keepsOutputs) return t('Move Messages to {0}…', renameTo ?? '');
   if (fromMirror !== undefined) return t('Merge from Mirror {0}…', labelOf([fromMirror]));
   if (renameTo !== undefined) return t('Restore a Copy of {0}…', labelOf(streams));
   if (existing === 'replace') return t('Replace {0}…', labelOf(streams));
@@ -255,7 +264,7 @@ function formatRestoreTitle({ source, streams = [], existing, renameTo, fromMirr
 function listShorterTitles(step: NextStep): string[] {
   if (step.kind === 'restore' || step.kind === 'repair') {
     const label = labelOf(step.streams ?? []);
-    if ('renameTo' in step) return [t('Restore a Copy…')];
+    if ('renameTo' in step) return [step.keepsOutputs ? t('Move Messages…') : t('Restore a Copy…')];
     if (step.existing === 'merge') return [t('Merge {0}…', label), t('Merge Backup…')];
     if (step.existing === 'replace') return [t('Replace Stream…')];
     if (step.existing === 'update') return [t('Apply Settings…')];

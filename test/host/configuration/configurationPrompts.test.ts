@@ -226,15 +226,12 @@ describe('interactive configuration commands', () => {
       const set = readdirSync(sample.path()).find((name) => /^\d/.test(name)) ?? '';
       assert.match(readFileSync(sample.path(set, 'data', 'ORDERS', 'backup.json'), 'utf8'), /"messages": ?500/);
 
-      await eventually(() =>
-        assert.ok(workspace.textDocuments.some((document) => document.getText().includes(`Merge ORDERS from ${set}…`))),
-      );
-
-      // Undo restores the limit, but not the messages.
       await prompts.notification(summary, 'Undo');
-      await pressPageButton('Apply (1)');
-      await prompts.notification(/Configuration of prompted: 1 updated/);
-      assert.deepEqual(await readOrders(), { maxMsgs: -1, maxAge: 0, messages: 100 });
+      await pressPageButton('Undo and Merge…');
+      await prompts.type(/ORDERS will be paused/, 'ORDERS');
+      await prompts.notification(/^Merged ORDERS/);
+      await prompts.notification(/Configuration of prompted: 1 updated\. The file .* has the values that this undo/);
+      assert.deepEqual(await readOrders(), { maxMsgs: -1, maxAge: 0, messages: 500 });
     });
   });
 

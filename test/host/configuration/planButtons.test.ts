@@ -75,7 +75,7 @@ describe('the buttons of a plan', () => {
     await pressPageButton('Undo', plan);
     const undoPlan = await findDocument(uriSchemes.plan, plan);
     await waitForText(undoPlan, /deleted 400 messages from ORDERS, which an undo does not bring back/);
-    await pressPageButton('Apply (1)', undoPlan);
+    await pressPageButton('Only Undo (1)', undoPlan);
     await prompts.waitFor('notification', /1 updated\. The undone change deleted 400 messages/);
     await waitForText(undoPlan, /^ Merge ORDERS from .*… $/m);
   });

@@ -40,6 +40,7 @@ const optionsByWriteCommand: Partial<Record<ApiCommandName, object>> = {
 const documentCommands: RowCommandName[] = [
   'applyComparison',
   'applyPlan',
+  'applyPlanAndMerge',
   'applyPlanCreations',
   'applyToOtherContext',
   'planChange',

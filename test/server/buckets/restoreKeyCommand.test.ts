@@ -32,6 +32,22 @@ eachServerTiered('restore --key', (server) => {
     return bucket;
   }
 
+  it('prints the undo although a named key is not in the backup @quick', async () => {
+    const bucket = await createDamagedBucket();
+    const { out } = await run(3, 'restore', '--key', 'db.url', '--key', 'missing', ...target(bucket), '--yes');
+    assert.match(out, /To put the previous values back, run:/);
+  });
+
+  it('lists all keys of a long plan with --verbose @quick', async () => {
+    const bucket = await create('kv');
+    const keys = Array.from({ length: 60 }, (_, index) => `k${index}`);
+    await write(bucket, Object.fromEntries(keys.map((key) => [key, 'good'])));
+    await backUp(bucket);
+    await write(bucket, Object.fromEntries(keys.map((key) => [key, 'bad'])));
+    const { out } = await run(0, 'restore', '--key', '*', ...target(bucket), '--dry-run', '--verbose');
+    assert.equal(out.match(/overwrite "k/g)?.length, 60);
+  });
+
   it('reports the revisions of each key if the keys fill several batches @full', async () => {
     const bucket = await create('kv');
     const keys = Array.from({ length: 2100 }, (_, index) => `k${String(index).padStart(4, '0')}`);

@@ -5,6 +5,7 @@ import { formatSetFolderName, undoFolderName } from '../layout/layout';
 import { contextFolderName } from '../layout/names';
 import { createPrivateFolder } from '../../disk/privateFile';
 import { hideFromGit, isHiddenFromGit } from '../../disk/gitIgnore';
+import { writeUndoRecord, type UndoRecord } from './undoRecord';
 
 /**
  * Returns the folder in which a context's configurations are saved before a change: `<backupFolder>/<context>/undo`.
@@ -23,8 +24,10 @@ export function undoFolderOf(backupFolder: string, context: string): string {
 export async function saveConfigurations(
   undoFolder: string,
   saved: { streams: StreamConfig[]; consumers: ReadonlyMap<string, ConsumerConfig[]> },
+  createRecord?: (folder: string) => UndoRecord,
 ): Promise<string> {
   const folder = await createUndoFolder(undoFolder, formatSetFolderName(new Date()));
+  if (createRecord !== undefined) await writeUndoRecord(folder, createRecord(folder));
   const files = new ConfigurationFiles(saved.streams.map(({ name }) => name));
   for (const config of saved.streams) {
     for (const file of files.generateFiles(config, saved.consumers.get(config.name) ?? [])) {

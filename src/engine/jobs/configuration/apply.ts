@@ -1,8 +1,5 @@
-import { saveConfigurations } from '../../backupSet/configuration/saveConfigurations';
-import { isUndoable, toConfigurationBeforeApply } from '../../config/fields/marks';
-import { hasPlaceholderSubject } from '../../config/names/pausedSubject';
+import { isUndoable } from '../../config/fields/marks';
 import { BackupError, toPlainError } from '../../errors';
-import type { ConsumerConfig, StreamConfig } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type {
@@ -23,6 +20,7 @@ import { findStaleItems, formatItemLabel } from './plan/assertStillAsPlanned';
 import { isSent, type ApplyRequest, type ConfigurationPlan, type PlannedConfiguration } from './plan/plan';
 import { applyItems } from './send/applyItems';
 import { returnSubjects } from './send/returnSubjects';
+import { UndoFolder } from './undoFolder';
 
 /**
  * Applies a plan's creations and updates. A failure does not stop the remaining changes, no stream or consumer is
@@ -52,12 +50,9 @@ export async function applyConfiguration(
     if (item.change.action === 'refused') fail(item, rejectionError(item), isLeftUnfinished(item));
   }
   const unfinished = plan.items.filter(isLeftUnfinished);
-  let savedFolder: string | undefined;
+  let undo: UndoFolder | undefined;
   // A plan that sends nothing must also work without a writable folder.
-  if (toApply.length === 0 && unfinished.length > 0)
-    savedFolder = await saveConfigurations(request.undoFolder, collectUndoConfigurations(unfinished)).catch(
-      () => undefined,
-    );
+  if (toApply.length === 0) undo = await UndoFolder.create(request.undoFolder, plan, unfinished).catch(() => undefined);
   const recreated: RecreatedStream[] = [];
   if (toApply.length > 0) {
     const watch = await ServerWatch.connect(request, ctx.signal, { changes: true });
@@ -68,8 +63,7 @@ export async function applyConfiguration(
       if (stale.size > 0) return toStaleResult(plan, stale);
       const guard = await LossGuard.prepare(api, request, plan, ctx);
       const updates = toApply.filter(({ change }) => change.action === 'update');
-      const undo = collectUndoConfigurations([...updates, ...unfinished]);
-      if (undo.streams.length > 0) savedFolder = await saveConfigurations(request.undoFolder, undo);
+      undo = await UndoFolder.create(request.undoFolder, plan, [...updates, ...unfinished], guard.listExpectedLosses());
       const server = (await beforeChanges?.()) ?? plan.server;
       const { results, outcomes } = await applyRecreations(api, request, { ...plan, server }, recreate);
       recreated.push(...results);
@@ -94,12 +88,14 @@ export async function applyConfiguration(
     }
   }
   const appliedInOrder = toApply.flatMap((item) => applied.get(item) ?? []);
+  await undo?.complete(appliedInOrder, failed, recreated);
   return {
     ...toDryRunResult(plan),
     applied: appliedInOrder,
     failed,
     ...(recreated.length > 0 && { recreated }),
-    ...(savedFolder === undefined ? {} : { saved: savedFolder }),
+    ...(undo && { saved: undo.path }),
+    ...(plan.undo && plan.undo.advice.length > 0 && failed.length === 0 && { afterUndo: plan.undo.advice }),
   };
 }
 
@@ -147,24 +143,4 @@ export function rejectionError(item: PlannedConfiguration): BackupError {
     'notSupported',
     `${formatItemLabel(item)} was not sent, because the server would reject it.${reasons}${reference}`,
   );
-}
-
-/**
- * Collects the configurations to save for undo. A consumer is saved with its stream, because the stream's file
- * identifies the consumer's stream.
- */
-function collectUndoConfigurations(items: PlannedConfiguration[]): {
-  streams: StreamConfig[];
-  consumers: Map<string, ConsumerConfig[]>;
-} {
-  const streams = new Map<string, StreamConfig>();
-  const consumers = new Map<string, ConsumerConfig[]>();
-  for (const { change, live, liveStream } of items) {
-    if (liveStream !== undefined) streams.set(change.stream, toConfigurationBeforeApply(liveStream));
-    if (live === undefined) continue;
-    if (change.kind === 'stream') streams.set(change.stream, toConfigurationBeforeApply(live) as StreamConfig);
-    else consumers.set(change.stream, [...(consumers.get(change.stream) ?? []), toConfigurationBeforeApply(live)]);
-  }
-  // An undo must not restore the placeholder subject of an interrupted replace.
-  return { streams: [...streams.values()].filter((config) => !hasPlaceholderSubject(config)), consumers };
 }

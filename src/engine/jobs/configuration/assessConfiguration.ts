@@ -202,7 +202,7 @@ export function assessDryRun(plan: ConfigurationPlan, source: string, backsUpFir
         : 'incomplete',
     details: [
       ...problems.map(({ message }) => `  cannot read: ${message}`),
-      ...warnings.map(({ text }) => `  Warning: ${text}`),
+      ...[...warnings, ...(plan.undo?.advice ?? [])].map(({ text }) => `  Warning: ${text}`),
     ],
     summary: `Dry run: ${countOf(countChanges(plan), 'change')} would be applied${unusable}. Nothing was changed.`,
     steps: [
@@ -253,7 +253,17 @@ function listApplySteps(plan: ConfigurationPlan, source: string, backsUpFirst: b
  * streams or consumers still differ because updates were not requested.
  */
 export function assessApply(result: RestoreConfigurationResult): Assessment {
-  const { plan, problems, warnings = [], applied, failed, recreated = [], deletions = [], deleted = [] } = result;
+  const {
+    plan,
+    problems,
+    warnings = [],
+    applied,
+    failed,
+    recreated = [],
+    deletions = [],
+    deleted = [],
+    afterUndo = [],
+  } = result;
   const altered = applied.flatMap((item) =>
     item.differences.map(
       ({ field, sent, returned }) =>
@@ -278,7 +288,7 @@ export function assessApply(result: RestoreConfigurationResult): Assessment {
     ...toFindings('note', [describeContinuation(applied)]),
     ...describeUndo(result),
     ...deleted.flatMap(describeAppliedDeletion),
-    ...warnings.map((advice) => ({ severity: 'warning' as const, ...advice })),
+    ...[...afterUndo, ...warnings].map((advice) => ({ severity: 'warning' as const, ...advice })),
   ];
   const count = (items: readonly { action: string }[], action: string) =>
     items.filter((each) => each.action === action).length;

@@ -17,13 +17,14 @@ export function toDriftResult({ pairs, problems, source: { warnings } }: LiveCom
  * that all drift was found.
  *
  * @param requested Streams that the comparison was limited to. A misspelled name must not be reported as free of drift.
- * @param canDelete Whether an apply of the same source can delete the items that it lacks. Default: false.
+ * @param source `canDelete` means that an apply of the same source can delete the items that it lacks.
  */
 export function assessDrift(
   { compared, problems, warnings = [] }: CompareWithLiveResult,
   requested: readonly string[] = [],
-  canDelete = false,
+  { canDelete = false, isBackup = false } = {},
 ): Assessment {
+  const source = isBackup ? 'backup' : 'files';
   if (problems.some(({ code }) => code === 'cancelled')) {
     return createAssessment('cancelled', 'The drift check was canceled.', []);
   }
@@ -32,11 +33,14 @@ export function assessDrift(
     ...problems.map(({ message }) => message),
     ...requested
       .filter((name) => !checkedStreams.has(name))
-      .map((name) => `${name}: found neither in the files nor on the server.`),
+      .map((name) => `${name}: found neither in the ${source} nor on the server.`),
   ];
   const drifted = compared.filter(({ state }) => state !== 'same');
   const findings = [
-    ...toFindings('warning', drifted.flatMap(describeDrift)),
+    ...toFindings(
+      'warning',
+      drifted.flatMap((item) => describeDrift(item, source)),
+    ),
     ...toFindings('note', compared.flatMap(describeIgnoredValues)),
     ...toFindings('note', suggestExclusion(compared)),
     // A file that was not read may define the item.
@@ -81,12 +85,12 @@ function labelOf({ stream, consumer }: Compared): string {
   return consumer === undefined ? `Stream ${stream}` : `Consumer ${consumer} of ${stream}`;
 }
 
-function describeDrift(item: Compared): string[] {
+function describeDrift(item: Compared, source: string): string[] {
   const { kind, state, changes } = item;
-  if (state === 'onlyInBackup') return [`${labelOf(item)} is only in the files.`];
+  if (state === 'onlyInBackup') return [`${labelOf(item)} is only in the ${source}.`];
   if (state === 'onlyLive') return [`${labelOf(item)} is only on the server.`];
   return [
-    `${labelOf(item)} differs (server → files):`,
+    `${labelOf(item)} differs (server → ${source}):`,
     ...changes.map(({ field, from, to }) => `  ${field}: ${formatChangedValues(kind, { field, from: to, to: from })}`),
   ];
 }

@@ -1,12 +1,11 @@
 import type { StreamConfig } from '../../model';
-import { createSafetyMergeStep, stepsFieldOf, type NextStep } from '../../nextStep';
+import { stepsFieldOf, type NextStep } from '../../nextStep';
 import type { AppliedChange, RecreatedStream, RestoreConfigurationResult } from '../../results/configurationResults';
-import { bucketOf } from '../../util/bucketNames';
 import { countOf, joinNames } from '../../util/text/format';
-import { findMergeObstacle } from '../repairPlan/findMergeObstacle';
 import { toFindings, type Finding } from '../run/assessment';
 import { listIrreversibleFields, preventsUndo } from './plan/irreversibleFields';
 import type { PlannedConfiguration } from './plan/plan';
+import { listRecoverySteps } from './plan/recoverySteps';
 
 /** States how to undo the updates, and whether that includes the messages that they have deleted. */
 export function describeUndo(result: RestoreConfigurationResult): Finding[] {
@@ -54,19 +53,6 @@ function describeLoss(stream: string, items: readonly AppliedChange[], savedIn: 
   return { severity: unsaved === 0 ? 'note' : 'warning', text, ...stepsFieldOf(items) };
 }
 
-/** Warns that the undo of an apply does not return the messages that the apply has deleted, with the steps that do. */
-export function describeUnreturnedMessages({ applied }: RestoreConfigurationResult): Finding[] {
-  const losing = applied.filter(({ deleted }) => deleted);
-  return [...Map.groupBy(losing, ({ stream }) => stream)].map(([stream, items]) => {
-    const count = `${items.every(({ deleted }) => deleted?.exact) ? '' : 'up to '}${formatDeletedCount(items)}`;
-    const remedy = items.some(({ steps }) => steps)
-      ? 'After the undo, restore the deleted messages from the safety backup.'
-      : 'No safety backup was taken.';
-    const text = `The undone change deleted ${count} from ${stream}, which an undo does not bring back. ${remedy}`;
-    return { severity: 'warning', text, ...stepsFieldOf(items) };
-  });
-}
-
 function formatDeletedCount(items: readonly AppliedChange[]): string {
   return countOf(
     items.reduce((sum, { deleted }) => sum + (deleted?.messages ?? 0), 0),
@@ -87,6 +73,12 @@ export function canUndo({ plan, applied, failed, saved }: RestoreConfigurationRe
   return saved !== undefined && (applied.some(isReversible) || failed.some(({ isPartlyApplied }) => isPartlyApplied));
 }
 
+/** Returns the steps that bring back deleted messages, except for the merges that need an undo first. That undo offers them. */
+export function listStepsBeforeUndo(result: RestoreConfigurationResult): { steps: NextStep[] }[] {
+  const needsUndo = (step: NextStep) => step.kind === 'restore' && step.existing === 'merge' && canUndo(result);
+  return result.applied.map(({ steps = [] }) => ({ steps: steps.filter((step) => !needsUndo(step)) }));
+}
+
 /** Returns the fields of an applied change that {@link describeUndo} needs. */
 export function buildUndoFields(
   { change, live, liveStream, wanted }: PlannedConfiguration,
@@ -97,45 +89,10 @@ export function buildUndoFields(
   const previous = liveStream ?? (live as StreamConfig);
   const current = liveStream ?? (wanted as StreamConfig);
   const irreversible = listIrreversibleFields(previous, current, recreated.length > 0);
+  const condition = ' after you have applied its previous configuration';
   const backup = savedIn ?? recreated.find(({ stream }) => stream === change.stream)?.savedIn;
   return {
     ...(irreversible.length > 0 && { irreversible }),
-    ...(deleted && backup && { steps: listRecoverySteps(previous, current, backup) }),
-  };
-}
-
-/** Returns the steps that bring back the messages which an update has deleted. */
-function listRecoverySteps(previous: StreamConfig, current: StreamConfig, source: string): NextStep[] {
-  const { name, max_msgs_per_subject: history } = previous;
-  const goal = `bring back the messages of ${name} after you have applied its previous configuration`;
-  const merge = { ...createSafetyMergeStep(name, source), goal };
-  const copy = createStaticCopyStep(previous, source);
-  if (findMergeObstacle(previous) !== undefined || current.sealed === true) return [copy];
-  if (bucketOf(name)?.kind !== 'kv' || history === 1) return [merge];
-  // A bucket's merge returns missing keys, but no earlier revisions.
-  if (current['max_msgs_per_subject'] !== history) return [copy];
-  return [
-    { ...merge, goal: `bring back the missing keys of ${name} after you have applied its previous configuration` },
-    copy,
-  ];
-}
-
-/** Returns the step that restores a copy which neither follows an origin nor takes the subjects of its original. */
-export function createStaticCopyStep(previous: StreamConfig, source: string): NextStep {
-  const { name } = previous;
-  const renameTo = `${name}_restored`;
-  const inputs = ['mirror', 'mirror_direct', 'sources', 'subject_transform'].filter((field) => previous[field]);
-  const config = {
-    ...Object.fromEntries(inputs.map((field) => [field, null])),
-    // A renamed bucket gets the subjects of its new name.
-    ...(bucketOf(name) === undefined && { subjects: [renameTo] }),
-  };
-  return {
-    kind: 'restore',
-    source,
-    streams: [name],
-    renameTo,
-    ...(Object.keys(config).length > 0 && { config: JSON.stringify(config) }),
-    goal: `get the deleted messages of ${name} in a copy under a new name`,
+    ...(deleted && backup && { steps: listRecoverySteps(previous, current, backup, condition) }),
   };
 }

@@ -1,9 +1,9 @@
 import { readManifest } from '../../backupSet/manifest/manifestFile';
-import { entityKey } from '../../config/names/entityKey';
+import { entityKey, entityNameOf, type EntityName } from '../../config/names/entityKey';
 import { skipUnlessCanceled } from '../../errors';
 import type { StreamInfo, StreamState } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { AppliedChange, MessagesAtStake } from '../../results/configurationResults';
+import type { AppliedChange, MessagesAtStake, PlannedChange } from '../../results/configurationResults';
 import type { OperationContext } from '../run/operationContext';
 import { assertCanBackUpFirst, backUpLosingStreams } from './backUpLosingStreams';
 import type { Consent } from './plan/assertStillAsPlanned';
@@ -21,8 +21,8 @@ export class LossGuard {
     readonly consent: Consent,
     /** Folders of the safety backups, by stream. */
     private readonly backups: ReadonlyMap<string, string>,
-    /** The counts after the safety backups, by `entityKey`. */
-    private readonly counts: ReadonlyMap<string, MessagesAtStake | undefined>,
+    /** The changes as they were counted after the safety backups, by `entityKey`. */
+    private readonly counts: ReadonlyMap<string, PlannedChange>,
   ) {}
 
   /**
@@ -50,14 +50,23 @@ export class LossGuard {
       if (backups.size > 0) items = await recount();
     }
     const consent = { confirmed, mayLoseMessages: backUpFirst ? [...backups.keys()] : confirmed };
-    const counts = new Map(items.map(({ change }) => [entityKey(change), change.deletes]));
+    const counts = new Map(items.map(({ change }) => [entityKey(change), change]));
     return new LossGuard(api, ctx.signal, consent, backups, counts);
+  }
+
+  /** Returns upper bounds of the messages that the updates will delete. */
+  listExpectedLosses(): (EntityName & LossFields)[] {
+    return [...this.counts.values()].flatMap((change) => {
+      const savedIn = this.backups.get(change.stream);
+      const deleted = change.deletes && { ...change.deletes, exact: false };
+      return deleted ? { ...entityNameOf(change), deleted, ...(savedIn && { savedIn }) } : [];
+    });
   }
 
   /** Runs `send`, which applies an item, and adds the messages that it has deleted to its result. */
   async track(item: PlannedConfiguration, send: () => Promise<AppliedChange>): Promise<AppliedChange & LossFields> {
     const { stream } = item.change;
-    const counted = this.counts.get(entityKey(item.change));
+    const counted = this.counts.get(entityKey(item.change))?.deletes;
     if (counted === undefined) return await send();
     const readInfo = () => this.api.findStream(stream).catch(() => undefined);
     const savedIn = this.backups.get(stream);

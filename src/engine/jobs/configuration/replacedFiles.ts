@@ -1,4 +1,5 @@
 import { dirname, join } from 'node:path';
+import { writeUndoRecord } from '../../backupSet/configuration/undoRecord';
 import { formatSetFolderName } from '../../backupSet/layout/layout';
 import type { ExistingFiles } from './existingFiles';
 import {
@@ -56,9 +57,15 @@ export class ReplacedFiles {
     await this.write(streamFile, decodeConfiguration(await readSmallFile(path, maxConfigurationBytes), path));
   }
 
+  private async createFolder(): Promise<string> {
+    const folder = await createUndoFolder(this.undoFolder, formatSetFolderName(this.now));
+    await writeUndoRecord(folder, { operation: 'export', updates: [], losses: [], directory: this.directory });
+    return folder;
+  }
+
   private async write(name: string, text: string): Promise<void> {
     this.savedNames.add(name);
-    this.folder ??= createUndoFolder(this.undoFolder, formatSetFolderName(this.now));
+    this.folder ??= this.createFolder();
     this.createdFolder = await this.folder;
     const path = join(this.createdFolder, name);
     await createPrivateFolder(dirname(path));

@@ -10,7 +10,6 @@ import type { AppliedDeletion, MessagesAtStake, RestoreConfigurationResult } fro
 import { joinNames } from '../../util/text/format';
 import { optionName } from '../../util/userTerms';
 import { assertCanBackUpFirst, noSafetyBackupError } from '../configuration/backUpLosingStreams';
-import { createStaticCopyStep } from '../configuration/describeUndo';
 import { assertLiveConfigUnchanged } from '../configuration/plan/assertStillAsPlanned';
 import { listNamesToConfirm } from '../configuration/plan/confirmations';
 import { countMessagesOfDeletion, wholeStreamReason } from '../configuration/plan/messagesAtRisk';
@@ -22,6 +21,7 @@ import {
   type DeletionItem,
 } from '../configuration/plan/plan';
 import { replicaFields } from '../configuration/plan/readPlanAccount';
+import { createStaticCopyStep } from '../configuration/plan/recoverySteps';
 import { describeName } from '../configuration/plan/requestedDeletions';
 import type { OperationContext } from '../run/operationContext';
 import { omitStreamFromIdentity, type KnownServer } from '../server/knownServer';
@@ -32,6 +32,9 @@ import { removeFromStreams, type Removal } from './removeFromStreams';
 
 /** Applies the creations and updates of a plan. It calls `beforeChanges` unless it stops before its first change. */
 type ApplyChanges = (beforeChanges: () => Promise<KnownServer>) => Promise<RestoreConfigurationResult>;
+
+/** The safety backup that serves all consumers of a stream, by stream. `created` has their creation times from before it. */
+type SharedBackups = Map<string, { savedIn: string; created: ReadonlyMap<string, string> }>;
 
 /**
  * Applies a plan with its deletions. Those that a change depends on come first, and the others follow only if every change has
@@ -50,8 +53,9 @@ export async function applyWithDeletions(
   if (pending.length > 0) await assertMayStart(request, plan, ctx);
   const outcomes = new Map<DeletionItem, AppliedDeletion>();
   let { server } = plan;
+  const backups: SharedBackups = new Map();
   const remove = async (item: DeletionItem) => {
-    const outcome = await deleteItem(request, { ...plan, server }, item, ctx);
+    const outcome = await deleteItem(request, { ...plan, server }, item, backups, ctx);
     outcomes.set(item, outcome);
     if (outcome.consumer === undefined) server = omitStreamFromIdentity(server, outcome.stream);
     return outcome;
@@ -63,6 +67,8 @@ export async function applyWithDeletions(
     }
     return server;
   });
+  // The changes may have altered what those backups hold.
+  backups.clear();
   server = omitStreamFromIdentity(server, ...(result.recreated ?? []).map(({ stream }) => stream));
   const hasSucceeded =
     result.failed.length === 0 &&
@@ -75,10 +81,10 @@ export async function applyWithDeletions(
       const outcome = outcomes.get(item) ?? toWithheldDeletion(item);
       const { savedIn, deleted } = outcome;
       if (savedIn === undefined) return outcome;
-      return {
-        ...outcome,
-        steps: listRecoverySteps(item, isReplaced(item, plan, result), savedIn, deleted !== undefined),
-      };
+      const steps =
+        listRenameSteps(item, plan, result, savedIn) ??
+        listRecoverySteps(item, isReplaced(item, plan, result), savedIn, deleted !== undefined);
+      return { ...outcome, steps };
     });
   return reported.length === 0 ? result : { ...result, deleted: reported };
 }
@@ -101,6 +107,7 @@ async function deleteItem(
   { settings, safety, backUpFirst = true }: ApplyRequest,
   plan: ConfigurationPlan,
   item: DeletionItem,
+  backups: SharedBackups,
   ctx: OperationContext,
 ): Promise<AppliedDeletion> {
   const name = entityNameOf(item.deletion);
@@ -118,13 +125,28 @@ async function deleteItem(
       const current = info && consumer !== undefined ? await api.findConsumer(stream, consumer) : info;
       if (info === undefined || current === undefined) return undefined;
       assertLiveConfigUnchanged({ change: name, live: toComparable(item.live) }, toComparable(current.config));
-      return { counted: await countMessagesOfDeletion(api, info, item, ctx.signal) };
+      const shared = consumer === undefined ? undefined : backups.get(stream);
+      const savedIn = shared?.created.get(consumer ?? '') === current.created ? shared.savedIn : undefined;
+      const consumers = backUpFirst && consumer !== undefined && !savedIn ? await api.listConsumers(stream) : [];
+      return { counted: await countMessagesOfDeletion(api, info, item, ctx.signal), savedIn, consumers };
     });
     // Another client has deleted it since the plan was created.
     if (found === undefined) return { ...name, warnings: [] };
     const removal: Removal = consumer === undefined ? { kind: 'stream' } : { kind: 'consumer', consumer };
-    const request = { ...safety, settings, server, streams: [stream], removal, backUpFirst };
-    const { outcome, savedIn, warnings = [], error } = (await removeFromStreams(request, ctx)).streams[0]!;
+    const request = {
+      ...safety,
+      settings,
+      server,
+      streams: [stream],
+      removal,
+      backUpFirst: backUpFirst && !found.savedIn,
+    };
+    const {
+      outcome,
+      savedIn = found.savedIn,
+      warnings = [],
+      error,
+    } = (await removeFromStreams(request, ctx)).streams[0]!;
     if (error !== undefined) {
       const hasBackupFailed = backUpFirst && outcome === 'failed' && savedIn === undefined;
       return {
@@ -133,6 +155,8 @@ async function deleteItem(
         error: hasBackupFailed ? toPlainError(noSafetyBackupError(fromPlainError(error))) : error,
       };
     }
+    if (savedIn !== undefined && found.consumers.length > 0)
+      backups.set(stream, { savedIn, created: new Map(found.consumers.map((each) => [each.name, each.created])) });
     const deleted = consumer === undefined && savedIn ? await countSaved(savedIn, found.counted) : found.counted;
     return { ...name, ...(deleted && { deleted }), ...(savedIn && { savedIn }), warnings };
   } catch (thrown) {
@@ -173,6 +197,34 @@ function isReplaced(
 async function countSaved(backup: string, counted: MessagesAtStake | undefined): Promise<MessagesAtStake | undefined> {
   const messages = (await readManifest(backup).catch(() => undefined))?.streams[0]?.messages;
   return messages ? { messages, exact: true, reason: wholeStreamReason } : counted;
+}
+
+/** Returns the steps that move a deleted stream's messages and positions to the new stream that has taken its subjects. */
+function listRenameSteps(
+  { deletion: { stream }, successor }: DeletionItem,
+  { sources: [source] }: ConfigurationPlan,
+  { applied }: RestoreConfigurationResult,
+  savedIn: string,
+): NextStep[] | undefined {
+  if (successor === undefined || source === undefined || !applied.some((each) => entityKey(each) === successor))
+    return undefined;
+  return [
+    {
+      kind: 'restore',
+      source: savedIn,
+      streams: [stream],
+      renameTo: successor,
+      existing: 'replace-empty',
+      keepsOutputs: true,
+      goal: `move the messages and consumer positions of ${stream} to ${successor}, before your application uses it`,
+    },
+    {
+      kind: 'applyPlan',
+      source: source.path,
+      confirm: [],
+      goal: `give ${successor} the settings of its files after that`,
+    },
+  ];
 }
 
 /** Returns the steps that bring back a deleted stream or consumer. A successor that has taken its place would prevent them. */

@@ -6,7 +6,7 @@ import { countOf, formatBytes, groupDigits, joinFirstNames } from '../../util/te
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
 import type { RunStatus } from '../run/exitCodes';
 
-/** Maximum number of entries that a plan lists for each action. The others are counted. */
+/** Maximum number of entries that a plan lists for each action by default. The others are counted. */
 const maxListedEntries = 50;
 
 const outcomesByAction = { create: 'restored', overwrite: 'restored', none: 'unchanged', reject: 'failed' } as const;
@@ -26,8 +26,15 @@ export function predictEntryRestore(bucket: Bucket, planned: LazyList<PlannedEnt
   return { bucket, entries, seconds: 0 };
 }
 
-/** Assesses a restore of keys or objects. The status is `ok` only if the server has the content of every selected entry. */
-export function assessEntryRestore({ bucket, entries, savedIn }: Omit<EntryRestoreResult, 'seconds'>): Assessment {
+/**
+ * Assesses a restore of keys or objects. The status is `ok` only if the server has the content of every selected entry.
+ *
+ * @param rejected Number of the failed entries that the plan had already rejected.
+ */
+export function assessEntryRestore(
+  { bucket, entries, savedIn }: Omit<EntryRestoreResult, 'seconds'>,
+  rejected = 0,
+): Assessment {
   const count = (outcome: RestoredEntry['outcome']) => entries.filter((entry) => entry.outcome === outcome).length;
   const restored = count('restored');
   const unchanged = count('unchanged');
@@ -38,7 +45,7 @@ export function assessEntryRestore({ bucket, entries, savedIn }: Omit<EntryResto
       'warning',
       entries.flatMap(({ warnings = [] }) => warnings),
     ),
-    ...(savedIn === undefined ? [] : [describeSavedValues(bucket, savedIn, entries)]),
+    ...(savedIn === undefined ? [] : [describeSavedValues(bucket, savedIn, entries, rejected)]),
   ];
   const noun = entryNounOf(bucket);
   const differing = entries.length - unchanged;
@@ -52,10 +59,15 @@ export function assessEntryRestore({ bucket, entries, savedIn }: Omit<EntryResto
   return createAssessment(status, summary + ending, findings);
 }
 
-function describeSavedValues(bucket: Bucket, source: string, entries: readonly RestoredEntry[]): Finding {
+function describeSavedValues(
+  bucket: Bucket,
+  source: string,
+  entries: readonly RestoredEntry[],
+  rejected: number,
+): Finding {
   const finding: Finding = { severity: 'note', text: `The previous values are saved in ${source}` };
   // The folder can also have the value of an entry that another client changed first. An undo would overwrite that change.
-  const hasFailed = entries.some(({ outcome }) => outcome === 'failed' || outcome === 'unknown');
+  const hasFailed = entries.filter(({ outcome }) => outcome === 'failed' || outcome === 'unknown').length > rejected;
   if (hasFailed || !entries.some(({ outcome }) => outcome === 'restored')) return finding;
   const hasCreated = entries.some(({ outcome, overwritten }) => outcome === 'restored' && overwritten === undefined);
   const goal = `put the previous values back${hasCreated ? ` and keep the recreated ${entryNounOf(bucket)}s` : ''}`;
@@ -86,13 +98,14 @@ function describeFailures(
 }
 
 /** Returns the lines that describe the entries of a plan. They never contain a value, which may be a secret. */
-export function describePlannedEntries(bucket: Bucket, entries: LazyList<PlannedEntry>): string[] {
+export function describePlannedEntries(bucket: Bucket, entries: LazyList<PlannedEntry>, listsAll = false): string[] {
   const noun = entryNounOf(bucket);
   const select = (action: PlannedEntry['action']) => filterLazily(entries, (entry) => entry.action === action);
   const lines = (['reject', 'overwrite', 'create'] as const).flatMap((action) => {
     const matching = select(action);
-    const listed = Array.from({ length: Math.min(matching.length, maxListedEntries) }, (_, index) =>
-      describePlannedEntry(matching.at(index)!),
+    const listed = Array.from(
+      { length: listsAll ? matching.length : Math.min(matching.length, maxListedEntries) },
+      (_, index) => describePlannedEntry(matching.at(index)!),
     );
     const omitted = matching.length - listed.length;
     return omitted === 0 ? listed : [...listed, `${action} ${countOf(omitted, `more ${noun}`)}`];

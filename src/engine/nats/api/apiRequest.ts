@@ -215,6 +215,12 @@ function toServerError(error: JsonObject, operation: string): BackupError {
   switch (serverCode) {
     case serverCodes.streamNotFound:
       return new BackupError('streamNotFound', `${operation}: the stream does not exist.`, details);
+    case serverCodes.noMetaLeader:
+      return new BackupError(
+        'serverError',
+        `${operation}: ${text} (${serverCode}). The cluster or the stream has no leader, probably because too many servers are down.`,
+        { ...details, steps: [{ kind: 'assess' }] },
+      );
     case serverCodes.notEnabled:
       return new BackupError(
         'jetStreamNotEnabled',

@@ -6,17 +6,17 @@ import {
   canUndo,
   isSent,
   listNamesToConfirm,
+  listStepsBeforeUndo,
   withUpdateStreams,
   type ConfigurationPlan,
-  type Finding,
   type RestoreConfigurationResult,
   type StreamChangeRequest,
 } from '../../../engine';
-import { isWithin } from '../../../engine/helpers';
+import { escapeInvisible, isWithin } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import type { Configurations } from '../../services/configuration/configurations';
 import type { WritePermit } from '../../services/contexts/contextGuard';
-import type { PlanPage } from '../../services/documents/planPages';
+import { listUndoAdvice, type PlanPage } from '../../services/documents/planPages';
 import { tabsOf } from '../../services/documents/tabs';
 import type { ContextRequest } from '../../services/runs/runner';
 import { summarizeJudgement, type Summary } from '../../ui/describeFindings';
@@ -32,10 +32,14 @@ import { describeSources } from '../../ui/texts/describeSource';
 import { offerToRecordStreams, withConsumerStreams } from '../configurationFiles/withConsumerStreams';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { emptySelection, type Selection } from '../options/selection';
+import { ensureSafetyKey } from '../storage/encryptionPrompts';
 import { chooseDeletions } from './chooseDeletions';
 import { confirmEffects } from './confirmEffects';
 import type { FilePurpose, FileRequests, FileScope } from './fileRequests';
 import { PlanRefresher } from './planRefresher';
+
+/** Merges a safety backup into its stream, and reports the result. Resolves to whether the stream then has its messages. */
+type MergeSafetyBackup = (permit: WritePermit, backup: { stream: string; source: string }) => Promise<boolean>;
 
 /** Prompts the user while configuration files are applied to a server, and reports the result. */
 export class ConfigurationPrompts {
@@ -49,6 +53,7 @@ export class ConfigurationPrompts {
     >,
     private readonly requests: FileRequests,
     private readonly writes: WritePrompts,
+    private readonly merge: MergeSafetyBackup,
   ) {}
 
   /**
@@ -169,7 +174,8 @@ export class ConfigurationPrompts {
   ): Promise<RestoreConfigurationResult | undefined> {
     const { context } = plan;
     const source = describePlanSource(plan);
-    const hasRemarks = plan.problems.length > 0 || (plan.warnings ?? plan.deletions) !== undefined;
+    const undoRemarks = plan.undo ? [...plan.undo.advice, ...plan.items.flatMap(({ change }) => change.warnings)] : [];
+    const hasRemarks = plan.problems.length + undoRemarks.length > 0 || (plan.warnings ?? plan.deletions) !== undefined;
     if (!hasRemarks && plan.items.every(({ change }) => change.action === 'unchanged' && change.changes.length === 0)) {
       const count = countOf(plan.items.length, 'configuration');
       if (plan.items.length > 0)
@@ -195,7 +201,10 @@ export class ConfigurationPrompts {
     let currentDecision = await decision;
     while (currentDecision !== 'cancel') {
       if (currentDecision === 'recreate') await refresher.replan(page, { recreates: true });
-      const result = currentDecision === 'apply' ? await this.applyIfCurrent(page, source, refresher) : undefined;
+      const result =
+        currentDecision === 'recreate'
+          ? undefined
+          : await this.applyIfCurrent(page, source, refresher, currentDecision === 'applyAndMerge');
       if (result !== undefined && mayHaveChangedServer(result)) return result;
       const nextDecision = this.services.plans.decideAgain(page, result);
       // The files can change during a confirmation that the user then declines.
@@ -210,14 +219,26 @@ export class ConfigurationPrompts {
     page: PlanPage,
     source: string,
     refresher: PlanRefresher,
+    shouldMerge: boolean,
   ): Promise<RestoreConfigurationResult | undefined> {
     if (await refresher.refresh(page)) {
-      const approval = await this.confirmPlan(page, source);
+      const merges = (shouldMerge && page.plan.undo?.merges) || [];
+      const approval = await this.confirmPlan(
+        page,
+        source,
+        merges.map(({ stream }) => stream),
+      );
       if (approval === undefined) return undefined;
       // The engine checks only the planned files, so it would miss one that was added during the confirmation.
       if (await refresher.refresh(page)) {
         const result = await this.apply(approval.permit, approval.request, page.plan, page);
-        if (result === undefined || !isOutdated(result)) return result;
+        if (result === undefined) return undefined;
+        if (!isOutdated(result)) {
+          for (const each of result.failed.length === 0 ? merges : [])
+            if (await this.merge(approval.permit, each)) this.services.plans.markMerged(page, each.stream);
+          this.reportResult(approval.permit.context, result, page);
+          return result;
+        }
         await refresher.replan(page);
       }
     }
@@ -231,10 +252,13 @@ export class ConfigurationPrompts {
   /**
    * Obtains all confirmations required to apply a plan. Returns undefined if the user cancels or the write is not
    * allowed.
+   *
+   * @param merged Names of the streams that get their deleted messages back afterward.
    */
   private async confirmPlan(
     page: PlanPage,
     source: string,
+    merged: readonly string[],
   ): Promise<{ permit: WritePermit; request: Parameters<Configurations['apply']>[1] } | undefined> {
     try {
       this.writes.assertWritable(page.plan.context);
@@ -242,12 +266,22 @@ export class ConfigurationPrompts {
       if (plan !== page.plan) await this.services.plans.revise(page, plan, page.warning);
       const consent = await confirmEffects(plan, { source, warning: page.warning, backupObstacle }, this.services.keys);
       const undoLocation = consent && (await this.chooseUndoFolder(plan));
-      const permit = undoLocation && (await this.writes.requestPermit(plan.context, t('Change configuration')));
+      const permit = undoLocation && (await this.requestPermit(plan.context, merged));
       return permit && { permit, request: { ...consent, ...undoLocation } };
     } catch (error) {
       this.services.notifier.error(t('applying a plan'), error);
       return undefined;
     }
+  }
+
+  private async requestPermit(context: string, merged: readonly string[]): Promise<WritePermit | undefined> {
+    if (merged.length === 0) return await this.writes.requestPermit(context, t('Change configuration'));
+    if (!(await ensureSafetyKey(this.services.keys))) return undefined;
+    const names = escapeInvisible(formatFirstNames(merged, 3));
+    return await this.writes.requestPermit(context, t('Undo and merge'), {
+      effects: [t('{0} will be paused, backed up and recreated with the merged messages.', names)],
+      stream: merged.length === 1 ? merged[0] : undefined,
+    });
   }
 
   /**
@@ -280,22 +314,20 @@ export class ConfigurationPrompts {
       return undefined;
     }
     if (mayHaveChangedServer(result)) await this.services.plans.markApplied(page, result);
-    if (!isOutdated(result)) this.reportResult(permit.context, result, page);
     return result;
   }
 
   private reportResult(context: string, result: RestoreConfigurationResult, page: PlanPage): void {
-    const { unreturned = [] } = page;
+    const afterUndo = result.afterUndo ? listUndoAdvice(page) : [];
     const actions: NotificationAction[] = [
-      ...createStepActions([...result.failed, ...unreturned, ...(result.deleted ?? [])], context),
+      ...createStepActions([...result.failed, ...afterUndo, ...(result.deleted ?? [])], context),
       ...(canUndo(result) ? [{ title: formatUndoTitle(result), run: () => this.undo(page) }] : []),
-      // Deleted messages can return only after the undo.
-      ...createStepActions(result.applied, context),
+      ...createStepActions(listStepsBeforeUndo(result), context),
       ...(tabsOf(page.uri).some(({ isActive }) => isActive)
         ? []
         : [{ title: t('Show Plan'), run: () => this.services.plans.show(page) }]),
     ];
-    this.services.notifier.report(summarizeAppliedPlan(context, result, unreturned), ...actions);
+    this.services.notifier.report(summarizeAppliedPlan(context, { ...result, afterUndo }), ...actions);
   }
 }
 
@@ -331,11 +363,7 @@ function describePlanSource({ sources, changed }: ConfigurationPlan): string {
 }
 
 /** Summarizes what was created and updated, which fields the server stored differently, and the causes of failures. */
-function summarizeAppliedPlan(
-  context: string,
-  result: RestoreConfigurationResult,
-  unreturned: readonly Finding[],
-): Summary {
+function summarizeAppliedPlan(context: string, result: RestoreConfigurationResult): Summary {
   const { applied, recreated = [] } = result;
   const deleted = (result.deleted ?? []).filter(({ error }) => error === undefined).length;
   const unfinished = recreated.flatMap(({ stream, error }) => (error === undefined ? [] : stream));
@@ -350,9 +378,8 @@ function summarizeAppliedPlan(
     deleted > 0 ? t('{0} deleted', deleted) : '',
     skipped > 0 ? t('{0} left different because updates are off', skipped) : '',
   ];
-  const { status, findings } = assessApply(result);
   return summarizeJudgement(
-    { status, findings: [...findings, ...unreturned] },
+    assessApply(result),
     unfinished.length > 0 && t('The recreation of {0} in {1} failed.', formatFirstNames(unfinished, 3), context),
     !mayHaveChangedServer(result) && t('Nothing was changed in {0}.', context),
     applied.length + deleted > 0 &&

@@ -18,6 +18,7 @@ export function createPlanCommands(
     };
   return {
     applyPlan: createPageCommand((page) => pages.decide(page, 'apply')),
+    applyPlanAndMerge: createPageCommand((page) => pages.decide(page, 'applyAndMerge')),
     applyPlanCreations: createPageCommand((page) => pages.applyCreations(page)),
     planDeletions: createPageCommand((page) => prompts.planDeletions(page)),
     planRecreation: createPageCommand((page) => pages.decide(page, 'recreate')),

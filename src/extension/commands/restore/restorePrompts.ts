@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import { workspace } from 'vscode';
 import {
   assessRestore,
@@ -102,7 +103,7 @@ export class RestorePrompts {
       suggestedContext,
     );
     if (context === undefined) return;
-    const { config, fromMirror } = selection.step?.kind === 'restore' ? selection.step : {};
+    const { config, fromMirror, renameTo, keepsOutputs } = selection.step?.kind === 'restore' ? selection.step : {};
     const isReturn = context === disposable && selection.restoreAction === undefined && selection.step === undefined;
     const directories = sets.flatMap((set) => set?.path ?? []);
     const comparison = isReturn ? await this.compareServer(context, directories) : undefined;
@@ -112,7 +113,7 @@ export class RestorePrompts {
       action: selection.restoreAction,
       gaps: listGaps(sources),
       config,
-      preset: { fromMirror },
+      preset: { fromMirror, ...(keepsOutputs && renameTo !== undefined && { as: renameTo }) },
       retry: () => this.restore(selection),
     });
   }
@@ -158,6 +159,38 @@ export class RestorePrompts {
     { renameTo, overrides }: { renameTo: string; overrides: { config?: JsonObject } },
   ): Promise<RestoreResult | undefined> {
     return await this.restoreInto(context, [source], { preset: { as: renameTo, config: overrides.config ?? {} } });
+  }
+
+  /**
+   * Merges a safety backup into its stream, which the user has already confirmed. Opens the review instead if the plan has an
+   * obstacle or a caution. Never throws.
+   *
+   * @returns Whether the stream now has the backup's messages.
+   */
+  async mergeSafetyBackup(
+    permit: WritePermit,
+    { stream, source }: { stream: string; source: string },
+  ): Promise<boolean> {
+    const { context } = permit;
+    const name = basename(source);
+    try {
+      const request = {
+        context,
+        source,
+        streams: [stream],
+        existing: 'merge' as const,
+        overrides: {},
+        confirmedDeletions: [stream],
+      };
+      const plan = await this.services.transfers.planRestore(request);
+      const result = plan.streams.every(isPlainMerge)
+        ? await this.run(permit, plan, [name], {})
+        : await this.restoreInto(context, [{ source, name, streams: [stream] }], { action: 'merge' });
+      return result !== undefined && assessRestore(context, result).status === 'ok';
+    } catch (error) {
+      this.services.notifier.error(t('merging {0} into {1}', name, stream), error);
+      return false;
+    }
   }
 
   /** Removes the streams that the user has left out from the note of their interrupted restore, unless they reject publishers. */
@@ -278,6 +311,12 @@ export class RestorePrompts {
     // The outcome of the restore has already been reported, even if the result document fails to open.
     await page?.catch((error: unknown) => this.services.notifier.error(t('showing the result of a restore'), error));
   }
+}
+
+/** Returns whether a merge has only the effects that the plan of an undo states. */
+function isPlainMerge({ merge, warnings }: PlannedStream): boolean {
+  const stated = ['detail', 'pause', 'deletedReturn'];
+  return merge !== undefined && warnings.every((each) => typeof each !== 'string' && stated.includes(each.kind));
 }
 
 function listStreamsToConfirm(streams: readonly PlannedStream[]): string[] {

@@ -11,10 +11,9 @@ import {
   type ViewColumn,
 } from 'vscode';
 import {
-  describeUnreturnedMessages,
   withUpdateStreams,
+  type Advice,
   type ConfigurationPlan,
-  type Finding,
   type RestoreConfigurationResult,
 } from '../../../engine';
 import { contextKeys, uriSchemes } from '../../ids';
@@ -23,8 +22,8 @@ import { diffTabsOf, hasChanges, haveSameDiffs, replacePlanDiffs, type ShownPlan
 import { tabsOf } from './tabs';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
 
-/** The user's decision on a plan. */
-type PlanDecision = 'apply' | 'recreate' | 'cancel';
+/** The user's decision on a plan. `applyAndMerge` also runs the merges of an undo. */
+type PlanDecision = 'apply' | 'applyAndMerge' | 'recreate' | 'cancel';
 
 /** A plan document, which first awaits a decision and then shows the outcome. */
 export interface PlanPage extends ShownPlan {
@@ -39,8 +38,14 @@ export interface PlanPage extends ShownPlan {
   warning?: string | undefined;
   /** The reason why the plan could not follow a change. */
   refreshError?: string;
-  /** If the plan undoes an earlier one, the warnings about the messages that the earlier one has deleted. */
-  unreturned?: Finding[];
+  /** Names of the streams into which an undo has merged their deleted messages. */
+  merged?: readonly string[];
+}
+
+/** Returns what remains to be done after a page's plan, if that is an undo. */
+export function listUndoAdvice({ plan: { undo }, merged = [] }: PlanPage): Advice[] {
+  const done = new Set(undo?.merges.flatMap(({ stream, advice }) => (merged.includes(stream) ? advice : [])));
+  return (undo?.advice ?? []).filter((each) => !done.has(each));
 }
 
 /** Number of plan documents kept in this window, so that a reopened editor still shows its content. */
@@ -86,11 +91,7 @@ export class PlanPages implements Disposable {
       (each) =>
         (each.state === 'applied' || each.state === 'cancelled') && originKeyOf(each.plan) === originKeyOf(plan),
     );
-    const undone = [...this.pages.values()].find(({ result }) =>
-      plan.sources.some(({ path }) => path === result?.saved),
-    );
     const page = earlier ?? this.createPage(plan);
-    if (undone?.result !== undefined) page.unreturned = describeUnreturnedMessages(undone.result);
     this.decisionResolvers.get(page.uri.query)?.('cancel');
     page.plan = plan;
     page.warning = warning;
@@ -169,7 +170,7 @@ export class PlanPages implements Disposable {
    * that has nothing to apply yet.
    */
   decide(page: PlanPage, decision: PlanDecision): void {
-    if (page.state !== 'open' || (decision === 'apply' && !hasChanges(page))) return;
+    if (page.state !== 'open' || (decision.startsWith('apply') && !hasChanges(page))) return;
     this.setState(page, decision === 'cancel' ? 'cancelled' : 'decided');
     this.decisionResolvers.get(page.uri.query)?.(decision);
     this.decisionResolvers.delete(page.uri.query);
@@ -190,6 +191,11 @@ export class PlanPages implements Disposable {
   /** Marks a plan as being applied. */
   markApplying(page: PlanPage): void {
     this.setState(page, 'applying');
+  }
+
+  markMerged(page: PlanPage, stream: string): void {
+    page.merged = [...(page.merged ?? []), stream];
+    this.setState(page, page.state);
   }
 
   /** Shows the outcome of a plan in its document, and closes its diffs unless a change has failed. */

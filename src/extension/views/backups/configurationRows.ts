@@ -1,10 +1,17 @@
 import type { MarkdownString, TreeItem } from 'vscode';
-import { listConfigurationFiles, type BackupError, type StreamFile } from '../../../engine';
-import { joinPath } from '../../../engine/helpers';
+import {
+  formatChangedValues,
+  listConfigurationFiles,
+  readUndoRecord,
+  type BackupError,
+  type StreamFile,
+  type UndoRecord,
+} from '../../../engine';
+import { inParallel, joinPath } from '../../../engine/helpers';
 import type { ListedBackup } from '../../services/backups/listedBackup';
 import { parseFolderTimestamp } from '../../services/configuration/comparisons';
 import { nameOfConfigurationFolder } from '../../ui/texts/describeAccount';
-import { countOf, describeTime } from '../../ui/format';
+import { countOf, describeTime, formatFirstNames, formatItemName } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
@@ -15,7 +22,9 @@ import { FileRow } from './fileRows';
 type ConfigurationFolder = Extract<ListedBackup, { kind: 'configurationFolder' }>;
 type UndoFolder = Extract<ListedBackup, { kind: 'undoFolder' }>;
 
-/** A configuration folder outside any set. Its children are its files, followed by the undo history. */
+const maxListedChanges = 10;
+
+/** A configuration folder outside any set. Its children are the undo history and its files. */
 export class ConfigurationFolderRow extends Row {
   override readonly source: string;
   override readonly path: string;
@@ -55,7 +64,7 @@ export class ConfigurationFolderRow extends Row {
 
   protected override async load(): Promise<Row[]> {
     const files = await loadFileRows(this, this.path);
-    return this.undo === undefined ? files : [...files, new UndoFolderRow(this, this.undo)];
+    return this.undo === undefined ? files : [new UndoFolderRow(this, this.undo), ...files];
   }
 
   protected override createFailureRow(error: BackupError): Row {
@@ -108,8 +117,53 @@ export class UndoFolderRow extends Row {
     ]);
   }
 
+  protected override async load(): Promise<Row[]> {
+    const saved = await inParallel(this.folder.saved, 16, async (name) => {
+      const path = joinPath(this.path, name);
+      return { path, record: await readUndoRecord(path).catch(() => undefined) };
+    });
+    const { copies = [], changes = [] } = Object.groupBy(saved, ({ record }) =>
+      record?.operation === 'export' ? 'copies' : 'changes',
+    );
+    return [
+      ...changes.map((each) => new SavedConfigurationRow(this, each)),
+      ...(copies.length > 0 ? [new OverwrittenFilesRow(this, copies)] : []),
+    ];
+  }
+}
+
+/** One subfolder of an undo folder. It has no record if an earlier version or a restore has written it. */
+interface SavedFolder {
+  path: string;
+  record: UndoRecord | undefined;
+}
+
+/** The copies of the files that exports have overwritten or removed, with one child for each export. */
+class OverwrittenFilesRow extends Row {
+  override readonly path: string;
+
+  constructor(
+    undo: UndoFolderRow,
+    private readonly copies: readonly SavedFolder[],
+  ) {
+    super(undo);
+    this.path = undo.path;
+  }
+
+  override item(): TreeItem {
+    const item = {
+      id: `overwrittenFiles:${this.path}`,
+      label: t('Files that an export overwrote'),
+      description: String(this.copies.length),
+      icon: icons.saved,
+      contextValue: 'overwrittenFiles',
+      open: 'collapsed' as const,
+    };
+    return createTreeItem(this, item);
+  }
+
   protected override load(): Promise<Row[]> {
-    return Promise.resolve(this.folder.saved.map((name) => new SavedConfigurationRow(this, joinPath(this.path, name))));
+    return Promise.resolve(this.copies.map((each) => new SavedConfigurationRow(this, each)));
   }
 }
 
@@ -118,15 +172,19 @@ class SavedConfigurationRow extends Row {
   override readonly source: string;
   override readonly path: string;
 
-  constructor(parent: UndoFolderRow, folder: string) {
+  private readonly updates: UndoRecord['updates'];
+
+  constructor(parent: Row, { path, record }: SavedFolder) {
     super(parent);
-    this.source = this.path = folder;
+    this.source = this.path = path;
+    this.updates = (record?.updates ?? []).filter(({ changes }) => changes.length > 0);
   }
 
   override item(): TreeItem {
     const item = {
       id: `saved:${this.path}`,
       label: this.label,
+      description: this.summary,
       icon: icons.configurationFiles,
       contextValue: 'configuration saved',
       open: 'collapsed' as const,
@@ -135,7 +193,15 @@ class SavedConfigurationRow extends Row {
   }
 
   override tooltip(): MarkdownString {
+    const changes = this.updates.flatMap((update) =>
+      update.changes.map((change): [string, string] => [
+        formatItemName(update),
+        `${change.field}: ${formatChangedValues(update.consumer === undefined ? 'stream' : 'consumer', change)}`,
+      ]),
+    );
     return buildTooltip(this.label, [
+      ...changes.slice(0, maxListedChanges),
+      [t('Further changes'), changes.length > maxListedChanges ? String(changes.length - maxListedChanges) : ''],
       [t('To undo the change'), t('Run Apply Configuration with updates enabled')],
       [t('Folder'), this.path],
     ]);
@@ -147,6 +213,13 @@ class SavedConfigurationRow extends Row {
 
   protected override createFailureRow(error: BackupError): Row {
     return new ErrorRow(this, error);
+  }
+
+  /** The changed items and fields, such as `ORDERS: max_msgs, subjects`. */
+  private get summary(): string {
+    const fields = new Set(this.updates.flatMap(({ changes }) => changes.map(({ field }) => field)));
+    const names = this.updates.map(formatItemName);
+    return names.length === 0 ? '' : `${formatFirstNames(names, 2)}: ${formatFirstNames([...fields], 3)}`;
   }
 
   private get label(): string {

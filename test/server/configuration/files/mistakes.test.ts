@@ -122,6 +122,12 @@ describe('the files that a user has written', () => {
     assert.doesNotMatch((await run(3, 'drift', 'nats')).out, /--delete/);
   });
 
+  it('are not mentioned by a drift check against a backup @quick', async () => {
+    const { result } = JSON.parse((await run(0, 'backup', '--directory', 'backups', '--json')).out);
+    await withClient(url(), (_, jsm) => jsm.streams.update('ORDERS', { max_msgs: 5 }));
+    assert.match((await run(5, 'drift', result.directory)).out, /differs \(server → backup\)/);
+  });
+
   it('are not reported as obsolete by an export before they are applied @quick', async () => {
     write({
       'stream_DRAFT.json': format({ name: 'DRAFT', retention: 'limits' }),

@@ -47,7 +47,14 @@ describe('the Command Palette', () => {
       .flat()
       .flatMap(({ command, group }) => (group?.startsWith('inline') ? [] : (command ?? [])))
       .map((command) => command.split('.')[1]);
-    const planButtons = ['applyPlanCreations', 'planDeletions', 'planRecreation', 'togglePlanUpdates', 'undoPlan'];
+    const planButtons = [
+      'applyPlanAndMerge',
+      'applyPlanCreations',
+      'planDeletions',
+      'planRecreation',
+      'togglePlanUpdates',
+      'undoPlan',
+    ];
     const runbookButtons = ['dismissConsumers'];
     const rowClicks = ['showMoreEntries'];
     // Without options, this is Restore Lost Streams.

@@ -4,6 +4,7 @@ import type { KnownBackups } from '../../../catalog/queries/findConsumerBackups'
 import type { ServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { PlainError } from '../../../errors';
 import type { ConnectionSettings, ConsumerConfig, StreamConfig } from '../../../model';
+import type { Advice } from '../../../nextStep';
 import type { PlannedChange, PlannedDeletion, RestoreConfigurationResult } from '../../../results/configurationResults';
 import type { StreamSelection } from '../../../util/streamSelection';
 import type { KnownServer } from '../../server/knownServer';
@@ -75,12 +76,21 @@ export interface DeletionItem {
   live?: StreamConfig | ConsumerConfig | undefined;
   /** Current configuration of the stream, or of the consumer's stream. */
   liveStream?: StreamConfig | undefined;
+  /** Name of the stream that the plan creates in the place of this one, as in a rename. */
+  successor?: string;
 }
 
 /** A backup or configuration path that a plan was created from, with the streams requested from it. */
 export interface PlanSource extends IdentifiedSource {
   /** Requested streams. Undefined means all streams in the source. */
   streams?: string[];
+}
+
+/** What remains to be done after a plan that undoes an apply. */
+export interface PlannedUndo {
+  advice: Advice[];
+  /** The merges that need no review of their own, each with its safety backup and the element of `advice` that it settles. */
+  merges: { stream: string; source: string; advice: Advice }[];
 }
 
 /** Summary of the validation requests sent for a plan. */
@@ -108,6 +118,10 @@ export interface ConfigurationPlan extends Pick<RestoreConfigurationResult, 'pro
   sources: PlanSource[];
   /** Names of the changed fields, for a plan that applies one change to several streams. */
   changed?: string[];
+  /** Absolute path of the folder with the user's files. Absent for a backup or an undo, and if their values are overridden. */
+  directory?: string;
+  /** Present if the plan undoes a recorded apply. */
+  undo?: PlannedUndo;
   /** Names of the streams for which `keepsPlacement` has overridden the source. Absent if there are none. */
   keptPlacement?: string[];
   updateStreams: boolean;

@@ -1,6 +1,6 @@
-import { basename, dirname } from 'node:path';
+import { dirname } from 'node:path';
 import type { ConfigurationSource, SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
-import { undoFolderName } from '../../../backupSet/layout/layout';
+import { isUndoFolder } from '../../../backupSet/configuration/undoRecord';
 import { identifySource, type IdentifiedSource } from '../../../backupSet/manifest/identifySource';
 import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
 import { selectBackup, type Catalog } from '../../../catalog/catalog';
@@ -14,6 +14,7 @@ import { BackupError, skipUnlessCanceled } from '../../../errors';
 import type { AccountInfo } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { NextStep } from '../../../nextStep';
+import { traitsOf } from '../../../storage/address';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { optionName } from '../../../util/userTerms';
 import type { OperationContext } from '../../run/operationContext';
@@ -32,6 +33,7 @@ import {
   type ConfigurationRequest,
   type PlannedConfiguration,
 } from './plan';
+import { findUndoneApply, planUndo } from './planUndo';
 import { createRejectedItem, Planner, type PlannedServer } from './planner';
 import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
 import { planWithDeletions } from './planWithDeletions';
@@ -58,6 +60,8 @@ export async function planConfiguration(
   const selected = selectConfigurations(source.configurations, request);
   const isFolder = isWholeFolder(source, request);
   const retired = readRequestedDeletions(request, source, isFolder);
+  const undone = await findUndoneApply(source);
+  const directory = findEditedFolder(source, request);
   const watch = await ServerWatch.connect(request, signal);
   try {
     const api = await JetStreamApi.open(watch.connection);
@@ -76,10 +80,11 @@ export async function planConfiguration(
       ...(await buildPlannedServer(api, state, account)),
       recreation: checkRecreation && (request.recreate ? 'planned' : 'offered'),
     });
+    const { configurations = selected, undo } = undone ? await planUndo(undone, selected, live, request) : {};
     const placed = request.keepsPlacement
-      ? await mapYielding(selected, (each) => withLivePlacement(each, live))
-      : selected;
-    const kept = new Set(placed.flatMap((each, index) => (each === selected[index] ? [] : each.stream)));
+      ? await mapYielding(configurations, (each) => withLivePlacement(each, live))
+      : configurations;
+    const kept = new Set(placed.flatMap((each, index) => (each === configurations[index] ? [] : each.stream)));
     const desired = isUndoFolder(source.path)
       ? placed.map((each) => keepIrreversibleFields(each, live, request.recreate === true))
       : placed;
@@ -116,6 +121,8 @@ export async function planConfiguration(
       server: identifyServer(api, assignedStreamsOf(listing)),
       serverVersion: api.rules.version,
       sources,
+      ...(directory && { directory }),
+      ...(undo && { undo }),
       ...(kept.size > 0 && { keptPlacement: [...kept] }),
       updateStreams: request.updateStreams,
       items: await annotate(planned.items),
@@ -140,8 +147,15 @@ export function isWholeFolder(
   return isFolder && file === undefined && root === source && !isUndoFolder(path);
 }
 
-function isUndoFolder(path: string): boolean {
-  return basename(dirname(path)) === undoFolderName;
+/** Returns the folder of a source that the user edits, if an export into it would write the values that the plan applies. */
+function findEditedFolder(
+  { kind, path }: ConfigurationSource,
+  { root, overrides = {}, keepsPlacement }: ConfigurationRequest,
+): string | undefined {
+  const folder = kind === 'file' ? dirname(path) : path;
+  const isEdited = (kind === 'file' || kind === 'configurationFolder') && !isUndoFolder(path) && !isUndoFolder(folder);
+  const isOverridden = keepsPlacement === true || Object.values(overrides).some((value) => value !== undefined);
+  return isEdited && !isOverridden && traitsOf(path).isOnDisk ? (root ?? folder) : undefined;
 }
 
 function listOnlyOnServer(

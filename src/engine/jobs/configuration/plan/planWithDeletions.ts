@@ -1,5 +1,6 @@
 import { entityKey, type EntityName } from '../../../config/names/entityKey';
 import { originStreamNamesOf } from '../../../config/names/origins';
+import { effectiveSubjects, filtersOverlap } from '../../../config/names/subjects';
 import type { StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { joinNames } from '../../../util/text/format';
@@ -38,14 +39,24 @@ export async function planWithDeletions<Planned extends { items: PlannedConfigur
     return { ...(first.length === 0 ? planned : await planners.plan(account)), deletions };
   }
   const kept = withoutItems(account, found);
-  const ordered = found.map((item) => ({
-    ...item,
-    deletion: {
-      ...item.deletion,
-      ...(first.includes(item) && { isFirst: true as const }),
-      warnings: warnOfFollowers(item, kept, planned.items),
-    },
-  }));
+  const successors = new Map(first.map((item) => [item, listSuccessors(item, planned.items)]));
+  const ordered = found.map((item) => {
+    const { stream } = item.deletion;
+    const names = successors.get(item) ?? [];
+    const isShared = [...successors].some(([other, all]) => other !== item && all.some((name) => names.includes(name)));
+    const successor = names.length === 1 && !isShared ? names[0] : undefined;
+    const remedy = successor ? ' To rename the stream, stop its application now, and run the steps in the result.' : '';
+    const warning = `The messages and consumer positions of ${stream} do not move to ${joinNames(names)}.${remedy}`;
+    return {
+      ...item,
+      ...(successor && { successor }),
+      deletion: {
+        ...item.deletion,
+        ...(first.includes(item) && { isFirst: true as const }),
+        warnings: [...warnOfFollowers(item, kept, planned.items), ...(names.length > 0 ? [warning] : [])],
+      },
+    };
+  });
   return { ...planned, deletions: await annotateDeletions(api, ordered, planned.items, account.streams, signal) };
 }
 
@@ -78,6 +89,16 @@ export async function annotateDeletions(
     annotated.push({ ...item, deletion: { ...deletion, ...(deletes && { deletes }) } });
   }
   return annotated;
+}
+
+/** Returns the names of the new streams that take subjects of a deleted stream. */
+function listSuccessors({ deletion, liveStream }: DeletionItem, items: readonly PlannedConfiguration[]): string[] {
+  const subjects = deletion.consumer === undefined && liveStream ? effectiveSubjects(liveStream) : [];
+  return items.flatMap(({ change: { kind, action, stream }, wanted }) =>
+    kind === 'stream' && action === 'create' && filtersOverlap(effectiveSubjects(wanted as StreamConfig), subjects)
+      ? stream
+      : [],
+  );
 }
 
 /** Returns a deletion that is not carried out. Its warnings say how to proceed. */

@@ -93,7 +93,8 @@ export function targetOf({ preset, stream }: ReviewRow): string {
  */
 export function listActions(row: ReviewRow, existing: ExistingStreams): [RowAction, ...RowAction[]] {
   const found = existing.get(targetOf(row));
-  if (row.preset.as !== undefined) return [found === undefined ? 'restore' : 'replace'];
+  if (row.preset.as !== undefined)
+    return [found === undefined ? 'restore' : row.chosenAction === 'replaceEmpty' ? 'replaceEmpty' : 'replace'];
   if (found === undefined) return ['restore', 'skip'];
   if (found.isLost) return ['skip', 'rename', 'replace'];
   const { config, state } = found;
