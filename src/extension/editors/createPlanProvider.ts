@@ -13,8 +13,9 @@ import {
 import { escapeInvisible } from '../../engine/helpers';
 import type { CommandNameIn } from '../commandSpecs';
 import { commandId } from '../ids';
+import { listUndoAdvice } from '../services/documents/listUndoAdvice';
 import { renderPlannedConfiguration, hasChanges } from '../services/documents/planDiffs';
-import { listUndoAdvice, type PlanPage, type PlanPages } from '../services/documents/planPages';
+import type { PlanPage, PlanPages } from '../services/documents/planPages';
 import { createCommandTarget } from '../ui/commandTarget';
 import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';

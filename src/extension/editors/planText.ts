@@ -1,4 +1,5 @@
 import {
+  countChanges,
   confirmationsOf,
   createsEmptyStream,
   describeKnownServer,
@@ -9,8 +10,8 @@ import {
   type RestoreConfigurationResult,
 } from '../../engine';
 import { groupDigits } from '../../engine/helpers';
-import { hasChanges } from '../services/documents/planDiffs';
-import { listUndoAdvice, type PlanPage } from '../services/documents/planPages';
+import { listUndoAdvice } from '../services/documents/listUndoAdvice';
+import type { PlanPage } from '../services/documents/planPages';
 import { confirmationTexts } from '../ui/texts/confirmationTexts';
 import { describeOnlyOnServer } from '../ui/texts/describeOnlyOnServer';
 import { describeSources } from '../ui/texts/describeSource';
@@ -106,7 +107,7 @@ export function renderPlan(
 
 function renderMergeOffer(page: PlanPage): string[] {
   const streams = page.plan.undo?.merges.map(({ stream }) => stream) ?? [];
-  if (page.state !== 'open' || streams.length === 0 || !hasChanges(page)) return [];
+  if (page.state !== 'open' || streams.length === 0 || countChanges(page.plan) === 0) return [];
   return [
     t(
       'Undo and Merge brings them back: after the undo, {0} will be paused, backed up and recreated with its current messages and all those of the safety backup.',

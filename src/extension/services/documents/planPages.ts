@@ -10,12 +10,7 @@ import {
   type Event,
   type ViewColumn,
 } from 'vscode';
-import {
-  withUpdateStreams,
-  type Advice,
-  type ConfigurationPlan,
-  type RestoreConfigurationResult,
-} from '../../../engine';
+import { withUpdateStreams, type ConfigurationPlan, type RestoreConfigurationResult } from '../../../engine';
 import { contextKeys, uriSchemes } from '../../ids';
 import { t } from '../../ui/l10n';
 import { diffTabsOf, hasChanges, haveSameDiffs, replacePlanDiffs, type ShownPlan } from './planDiffs';
@@ -40,12 +35,6 @@ export interface PlanPage extends ShownPlan {
   refreshError?: string;
   /** Names of the streams into which an undo has merged their deleted messages. */
   merged?: readonly string[];
-}
-
-/** Returns what remains to be done after a page's plan, if that is an undo. */
-export function listUndoAdvice({ plan: { undo }, merged = [] }: PlanPage): Advice[] {
-  const done = new Set(undo?.merges.flatMap(({ stream, advice }) => (merged.includes(stream) ? advice : [])));
-  return (undo?.advice ?? []).filter((each) => !done.has(each));
 }
 
 /** Number of plan documents kept in this window, so that a reopened editor still shows its content. */
