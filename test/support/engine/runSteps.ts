@@ -58,7 +58,7 @@ async function runStepCommand(
     case 'restoreStream': {
       const { source, streams } = command.options;
       const request = {
-        ...restoreRequest(settings, source, { streams, existing: 'replace', confirmedDeletions: streams }),
+        ...restoreRequest(settings, source, { streams, existing: 'replace', confirmedDeletions: streams, assumeLost: streams }),
         ...buildTarget(folder),
       };
       const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;

@@ -91,7 +91,7 @@ describe('replacing a stream that is listed as missing', () => {
     it(`does not delete the stream if its lost server restarted and crashed again after planning, on nats-server ${version}`, async () => {
       const { leader, url, plan } = await startClusterWithBackup(version, 1);
       await leader.end();
-      const { planned, run } = await plan();
+      const { planned, run } = await plan({ assumeLost: ['ORDERS'] });
       assert.equal(planned.action, 'replace', planned.error?.message);
       const restartedServer = registerForCleanUp(await leader.restart());
       await publish(url, 101, 101);
