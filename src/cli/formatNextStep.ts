@@ -264,6 +264,7 @@ function toCommand(
           step.directory ?? '<FOLDER>',
           ...formatFlag('stream', step.streams),
           ...repeatFlags(invocation.flags, ['exclude-consumer']),
+          ...formatFlag('exclude-consumer', step.excludeConsumers),
         ],
         isLocal: true,
       };

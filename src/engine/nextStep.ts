@@ -61,6 +61,7 @@ type StepAction =
       kind: 'saveConfiguration';
       streams?: string[];
       directory?: string;
+      excludeConsumers?: string[];
       added?: { stream: string; consumer?: string }[];
     }
   /** Applies the plan that a dry run has shown. `backsUp` means that it takes a safety backup. */

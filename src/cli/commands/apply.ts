@@ -124,7 +124,10 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
   const printed = new Set(
     changeCount === 0 || flags.json
       ? []
-      : [...toApply.flatMap(({ warnings }) => warnings), ...(plan.warnings ?? []).map(({ text }) => text)],
+      : [
+          ...toApply.flatMap(({ warnings }) => warnings),
+          ...[...(plan.warnings ?? []), ...(plan.undo?.advice ?? [])].map(({ text }) => text),
+        ],
   );
   return {
     ...report,

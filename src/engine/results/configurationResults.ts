@@ -282,7 +282,7 @@ export interface CompareWithLiveResult {
   /** Streams sorted by name, each followed by its consumers. */
   compared: ComparedConfiguration<LiveState>[];
   problems: ComparisonProblem[];
-  /** Files that have no effect, although they are valid. Absent if there are none. */
+  /** Files that have no effect although they are valid, and values that no server accepts. Absent if there are none. */
   warnings?: Advice[];
 }
 

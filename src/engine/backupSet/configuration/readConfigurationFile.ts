@@ -4,7 +4,7 @@ import { guessEntityName } from '../../config/text/guessEntityName';
 import { isTemplate } from '../../config/text/isTemplate';
 import { parseIgnoringComments } from '../../config/text/parseIgnoringComments';
 import { parseConfiguration, type ParsedConfiguration } from '../../config/text/parseConfiguration';
-import { withRejectedValues } from '../../config/verdict/withRejectedValues';
+import { withRejectedValues } from '../../config/verdict/rejectedValues';
 import { traitsOf } from '../../storage/address';
 import { formatBytes } from '../../util/text/format';
 import type { ConfigurationProblem } from './configurationSource';

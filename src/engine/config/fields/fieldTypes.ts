@@ -108,7 +108,7 @@ const typeCheckers: Record<Exclude<FieldType, object>, (value: JsonValue) => boo
   count: (value) => isBetween(value, 0n, 2n ** 64n - 1n),
   duration: (value) => isBetween(value, -(2n ** 63n), 2n ** 63n - 1n),
   durations: (value) => Array.isArray(value) && value.every((each) => isBetween(each, -(2n ** 63n), 2n ** 63n - 1n)),
-  time: (value) => typeof value === 'string' && rfc3339Pattern.test(value) && !Number.isNaN(Date.parse(value)),
+  time: (value) => typeof value === 'string' && rfc3339Pattern.test(value) && isExistingTime(value),
   // The server decodes null as an empty string.
   labels: (value) => isObject(value) && Object.values(value).every((each) => typeof each === 'string' || each === null),
   object: isObject,
@@ -116,6 +116,12 @@ const typeCheckers: Record<Exclude<FieldType, object>, (value: JsonValue) => boo
 };
 
 const rfc3339Pattern = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
+
+/** `Date.parse` also accepts February 30 and the hour 24. */
+function isExistingTime(time: string): boolean {
+  const local = time.slice(0, 19);
+  return !Number.isNaN(Date.parse(time)) && new Date(`${local}Z`).toISOString().startsWith(local);
+}
 
 function isText(value: JsonValue): boolean {
   return typeof value === 'string';

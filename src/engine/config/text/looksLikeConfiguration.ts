@@ -64,7 +64,8 @@ function hasConfigurationFields(names: ReadonlySet<string>): boolean {
   if (all.some((name) => telltaleFieldPattern.test(name))) return true;
   if (names.has('name') && names.has('subjects')) return true;
   if (['type', 'configuration', 'checksum'].every((envelopeField) => names.has(envelopeField))) return true;
-  if (names.has('name') && hasOnlyIntendedFields(all)) return true;
+  if (all.some((name) => (findIntendedName(name, allFields) ?? name) === 'name') && hasOnlyIntendedFields(all))
+    return true;
   // Words such as "storage" and "compression" occur in many formats, so they count only among other known fields.
   const known = all.filter(
     (name) => Object.hasOwn(streamConfigOrder, name) || Object.hasOwn(consumerConfigOrder, name),

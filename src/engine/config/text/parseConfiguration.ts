@@ -94,8 +94,11 @@ export function parseConfiguration(text: string, file: string): ParsedConfigurat
     case undefined: {
       const kind = looksLikeConfiguration(text) ? inferConfigKind(withIntendedNames(fields)) : undefined;
       const mistakes = kind === undefined ? [] : describeMisspelledFields(kind, fields);
-      if (kind !== undefined && mistakes.length > 0)
+      const last = mistakes.at(-1);
+      if (kind !== undefined && last !== undefined) {
+        last.message += ' If the file belongs to another tool, move it elsewhere.';
         throw new InvalidFieldsError(file, { kind, config: fields, lineOf: lineOfField }, mistakes);
+      }
       const errorText =
         'has no stream or consumer fields at its top level and may belong to another tool. ' +
         'Use the field names of the JetStream API, such as "subjects" or "durable_name", or move the file elsewhere.';
@@ -126,7 +129,8 @@ function inferConfigKind(config: JsonObject): 'stream' | 'consumer' | undefined 
   const knownConsumerFields = known(consumerConfigOrder);
   const hasStreamOnlyField = knownStreamFields.some((field) => !Object.hasOwn(consumerConfigOrder, field));
   const hasConsumerOnlyField = knownConsumerFields.some((field) => !Object.hasOwn(streamConfigOrder, field));
-  if (hasConsumerOnlyField && !hasStreamOnlyField) return 'consumer';
+  const isDurable = fields.includes('durable_name') && !fields.includes('subjects');
+  if (isDurable || (hasConsumerOnlyField && !hasStreamOnlyField)) return 'consumer';
   return knownStreamFields.length > 0 || hasOnlyCommonFields(config) ? 'stream' : undefined;
 }
 
@@ -222,6 +226,8 @@ function validateConsumer(config: JsonObject, file: string, lineOf: LineLookup =
 }
 
 function listNameMistakes(kind: ConfigurationKind, name: unknown, field: string, missing: string): FieldMistake[] {
+  // A name of another type is an invalid value.
+  if (typeof (name ?? '') !== 'string') return [];
   const message = typeof name === 'string' ? describeInvalidName(kind, name) : missing;
   return message === undefined ? [] : [{ path: [field], message }];
 }

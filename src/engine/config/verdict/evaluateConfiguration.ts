@@ -2,7 +2,7 @@ import type { ConfigurationKind, FieldChange, Verdict } from '../../results/conf
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
 import { isServerVersionAtLeast, minorVersionOf } from '../../util/serverVersion';
 import { describeShortDuration } from '../fields/describeShortDuration';
-import { findIntendedField } from '../fields/findIntendedField';
+import { explainUnknownField, findIntendedField } from '../fields/findIntendedField';
 import { accountCreateRules, accountRules, describeMissingTier } from './server/accountRules';
 import { toUserConfiguration } from '../text/canonicalJson';
 import { consumerCreateRules, consumerRules, consumerUpdateRules } from './consumers/consumerRules';
@@ -169,7 +169,7 @@ function evaluateChanges(
 /** Adds the number to write to the reason of a rejected duration of less than 100 ms. */
 function withUnitAdvice(kind: ConfigurationKind, change: FieldChange): FieldChange {
   const { field, to: value, verdict, reason } = change;
-  const advice = isRejection(verdict) ? describeShortDuration(kind, { field, value }, 100_000_000) : undefined;
+  const advice = isRejection(verdict) ? describeShortDuration(kind, { field, value }, true) : undefined;
   return advice === undefined ? change : { ...change, reason: `${reason} ${advice}` };
 }
 
@@ -343,7 +343,11 @@ function evaluateUnknownField(
     : isRejected
       ? `nats-server ${server.version} rejects it (${invalidJsonCode}). Correct or remove it`
       : `nats-server ${server.version} silently ignores it`;
-  return { ...change, verdict: isRejected ? 'refused' : 'ignored', reason: `${subject}; ${consequence}.` };
+  return {
+    ...change,
+    verdict: isRejected ? 'refused' : 'ignored',
+    reason: [`${subject}; ${consequence}.`, explainUnknownField(kind, field) ?? []].flat().join(' '),
+  };
 }
 
 /**

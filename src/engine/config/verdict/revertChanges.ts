@@ -11,6 +11,13 @@ import { toUserConfiguration } from '../text/canonicalJson';
 import { toNormalForm } from './server/normalForm';
 import { findUncoveredSubjects } from './server/subjectChecks';
 
+/** Fields whose values restrict each other, so that one cannot be set back while another keeps a later value. */
+const coupledFields = [
+  ['filter_subject', 'filter_subjects'],
+  ['max_age', 'duplicate_window'],
+  ['backoff', 'ack_wait', 'max_deliver'],
+];
+
 /** An element of a list. Elements with the same effect have the same `key`. */
 interface Element {
   key: string;
@@ -53,16 +60,19 @@ export function revertChanges<T extends JsonObject>(
     ] as const;
     return { path, ...(field === 'subjects' ? revertSubjects : revertSources)(compareElements(...elements)) };
   });
-  // A consumer can have only one of the two fields for its filters.
-  const isFilter = ({ path: [name = ''] }: Reversal) => name.startsWith('filter_subject');
-  const keepsFilters = reversals.some((each) => each.isKept && isFilter(each));
-  const config = reversals
-    .filter((each) => !(keepsFilters && isFilter(each)))
-    .reduce<JsonObject>(
-      (result, { path, value }) => (value === undefined ? result : withValueAt(result, path, value)),
-      own,
-    );
-  return { config: config as T, kept: reversals.flatMap(({ path, isKept }) => (isKept ? path.join('.') : [])) };
+  const keptGroups = coupledFields.filter((group) =>
+    reversals.some(({ path, isKept }) => isKept && group.includes(path.join())),
+  );
+  const final = reversals.map(({ path, ...reversal }): Reversal =>
+    reversal.value !== undefined && keptGroups.flat().includes(path.join())
+      ? { path, isKept: true }
+      : { path, ...reversal },
+  );
+  const config = final.reduce<JsonObject>(
+    (result, { path, value }) => (value === undefined ? result : withValueAt(result, path, value)),
+    own,
+  );
+  return { config: config as T, kept: final.flatMap(({ path, isKept }) => (isKept ? path.join('.') : [])) };
 }
 
 function listElements(normal: JsonValue | undefined, written = normal): Element[] {

@@ -1,3 +1,4 @@
+import { findIntendedField } from '../../config/fields/findIntendedField';
 import { isUndoable } from '../../config/fields/marks';
 import { BackupError, toPlainError } from '../../errors';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
@@ -133,14 +134,15 @@ export function rejectionError(item: PlannedConfiguration): BackupError {
   const { error, changes } = item.change;
   const place = formatRejectedPlace(item.change);
   const reference = place === undefined ? '' : ` See ${place}`;
-  const reasons = changes
-    .filter(({ verdict }) => verdict === 'refused')
+  const rejected = changes.filter(({ verdict }) => verdict === 'refused');
+  const reasons = rejected
     .map(({ field, reason }) => ` ${field}: ${reason ?? 'The server rejects this value.'}`)
     .join('');
+  const isMisspelled = rejected.length > 0 && rejected.every(({ field }) => findIntendedField(item.change.kind, field));
   if (error !== undefined)
     return new BackupError(error.code, error.message + (item.errorFields ? reasons : '') + reference, error);
   return new BackupError(
     'notSupported',
-    `${formatItemLabel(item)} was not sent, because the server would reject it.${reasons}${reference}`,
+    `${formatItemLabel(item)} was not sent, because ${isMisspelled ? 'it has a misspelled field' : 'the server would reject it'}.${reasons}${reference}`,
   );
 }

@@ -299,7 +299,8 @@ export function assessApply(result: RestoreConfigurationResult): Assessment {
   if (errors.some(({ code }) => code === 'cancelled'))
     return createAssessment('cancelled', `The run was canceled. ${totals}`, findings);
   const partly = failed.filter(({ isPartlyApplied }) => isPartlyApplied).length;
-  if (applied.length + partly + recreated.length + unchanged + different + removed + count(deletions, 'absent') === 0)
+  const settled = unchanged + different + count(deletions, 'absent') + afterUndo.length;
+  if (applied.length + partly + recreated.length + removed + settled === 0)
     return createAssessment('failed', 'Nothing was applied.', findings);
   if (gaps.length > 0) return createAssessment('incomplete', `Not everything was applied. ${totals}`, findings);
   if (different === 0) return createAssessment('ok', totals, findings);

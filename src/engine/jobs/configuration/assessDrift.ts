@@ -1,4 +1,6 @@
 import { describeValue, formatChangedValues } from '../../config/fields/describeField';
+import { entityKey } from '../../config/names/entityKey';
+import { listRejectedValues } from '../../config/verdict/rejectedValues';
 import { stepsFieldOf } from '../../nextStep';
 import type { ComparedConfiguration, CompareWithLiveResult, LiveState } from '../../results/configurationResults';
 import { countOf } from '../../util/text/format';
@@ -8,8 +10,19 @@ import type { LiveComparison } from './compare/compareLive';
 
 type Compared = ComparedConfiguration<LiveState>;
 
-export function toDriftResult({ pairs, problems, source: { warnings } }: LiveComparison): CompareWithLiveResult {
-  return { compared: pairs.map(({ compared }) => compared), problems, ...(warnings && { warnings }) };
+export function toDriftResult({ pairs, problems, source }: LiveComparison): CompareWithLiveResult {
+  const compared = pairs.map((pair) => pair.compared);
+  const drifted = new Set(compared.filter(({ state }) => state !== 'same').map(entityKey));
+  // Without these, a mistake would look like a change that is waiting to be applied.
+  const mistakes = source.configurations
+    .filter((each) => each.sha256 !== undefined && source.kind !== 'set' && drifted.has(entityKey(each)))
+    .flatMap(({ kind, config, file }) =>
+      listRejectedValues(kind, config).map(({ field, reason }) => ({
+        text: `${file} has a mistake in ${JSON.stringify(field)}: ${reason}`,
+      })),
+    );
+  const warnings = [...(source.warnings ?? []), ...mistakes];
+  return { compared, problems, ...(warnings.length > 0 && { warnings }) };
 }
 
 /**

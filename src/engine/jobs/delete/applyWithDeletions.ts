@@ -33,8 +33,8 @@ import { removeFromStreams, type Removal } from './removeFromStreams';
 /** Applies the creations and updates of a plan. It calls `beforeChanges` unless it stops before its first change. */
 type ApplyChanges = (beforeChanges: () => Promise<KnownServer>) => Promise<RestoreConfigurationResult>;
 
-/** The safety backup that serves all consumers of a stream, by stream. `created` has their creation times from before it. */
-type SharedBackups = Map<string, { savedIn: string; created: ReadonlyMap<string, string> }>;
+/** The safety backup that serves all consumers of a stream, by stream. The other fields are from before it. */
+type SharedBackups = Map<string, { savedIn: string; lastSeq: bigint; created: ReadonlyMap<string, string> }>;
 
 /**
  * Applies a plan with its deletions. Those that a change depends on come first, and the others follow only if every change has
@@ -126,9 +126,12 @@ async function deleteItem(
       if (info === undefined || current === undefined) return undefined;
       assertLiveConfigUnchanged({ change: name, live: toComparable(item.live) }, toComparable(current.config));
       const shared = consumer === undefined ? undefined : backups.get(stream);
-      const savedIn = shared?.created.get(consumer ?? '') === current.created ? shared.savedIn : undefined;
+      const { lastSeq } = info.state;
+      // An interest stream drops the messages that only this consumer needs, including those that arrived after the backup.
+      const hasAll = info.config.retention !== 'interest' || shared?.lastSeq === lastSeq;
+      const savedIn = hasAll && shared?.created.get(consumer ?? '') === current.created ? shared.savedIn : undefined;
       const consumers = backUpFirst && consumer !== undefined && !savedIn ? await api.listConsumers(stream) : [];
-      return { counted: await countMessagesOfDeletion(api, info, item, ctx.signal), savedIn, consumers };
+      return { counted: await countMessagesOfDeletion(api, info, item, ctx.signal), savedIn, lastSeq, consumers };
     });
     // Another client has deleted it since the plan was created.
     if (found === undefined) return { ...name, warnings: [] };
@@ -156,7 +159,11 @@ async function deleteItem(
       };
     }
     if (savedIn !== undefined && found.consumers.length > 0)
-      backups.set(stream, { savedIn, created: new Map(found.consumers.map((each) => [each.name, each.created])) });
+      backups.set(stream, {
+        savedIn,
+        lastSeq: found.lastSeq,
+        created: new Map(found.consumers.map((each) => [each.name, each.created])),
+      });
     const deleted = consumer === undefined && savedIn ? await countSaved(savedIn, found.counted) : found.counted;
     return { ...name, ...(deleted && { deleted }), ...(savedIn && { savedIn }), warnings };
   } catch (thrown) {

@@ -41,7 +41,10 @@ describe('the files that a user has written', () => {
       'team.json': { name: 'shop', descripton: 'A shop' },
     });
     for (const output of [await plan(3), (await run(3, 'drift', 'nats')).out]) {
-      assert.match(output, /invoices\.json, line 3, has the unknown field "subject"\. Did you mean "subjects"\?$/m);
+      assert.match(
+        output,
+        /invoices\.json, line 3, has the unknown field "subject"\. Did you mean "subjects"\? If the file belongs/,
+      );
       assert.doesNotMatch(output, /package|team/);
     }
   });
@@ -91,9 +94,39 @@ describe('the files that a user has written', () => {
 
   it('get a warning for a duration that the server accepts, but that was meant as seconds @quick', async () => {
     write({ 'mailer.json': { ...mailer, ack_wait: 30 } });
-    assert.match(await apply(0), /ack_wait is less than a millisecond\. .* For 30 s, write 30000000000\./);
+    assert.match(await apply(0), /ack_wait is only 30 ns\. .* For 30 s, write 30000000000\./);
     write({ 'mailer.json': { ...mailer, ack_wait: 30, max_deliver: 5 } });
-    assert.doesNotMatch(await plan(0), /millisecond/);
+    assert.doesNotMatch(await plan(0), /nanoseconds/);
+    write({ 'invoices.json': { ...invoices, max_age: 604_800_000 } });
+    assert.match(await plan(0), /nanoseconds\. For 604800000 ms, write 604800000000000\./);
+  });
+
+  it('get no blame for the fields next to a mistake @quick', async () => {
+    write({
+      'mailer.json': format({ ...mailer, max_age: 1e9 }),
+      'push.json': format({
+        ...mailer,
+        durable_name: 'push',
+        deliver_subject: 5,
+        flow_control: true,
+        idle_heartbeat: 1e9,
+      }),
+      'start.json': format({
+        ...mailer,
+        durable_name: 'start',
+        deliver_policy: 'by_start_time',
+        opt_start_time: '2026-02-30T08:00:00Z',
+      }),
+    });
+    const output = await plan(3);
+    assert.match(output, /max_age: .*It belongs in the file of a stream/);
+    assert.match(output, /start\.json, line 6, has an invalid value for "opt_start_time"/);
+    assert.doesNotMatch(output, /durable_name|flow_control|deliver_policy/);
+  });
+
+  it('have their rejected values named by a drift check @quick', async () => {
+    write({ 'orders.json': { name: 'ORDERS', max_byte: 5, storage: 'file' } });
+    assert.match((await run(5, 'drift', 'nats')).out, /orders\.json has a mistake in "max_byte": .*"max_bytes"/);
   });
 
   it('can have a time with a space or in lowercase @quick', async () => {

@@ -37,9 +37,18 @@ describe('the undo of an apply', () => {
     await create({ max_msgs: 100 });
     const undo = await change({ 'orders.json': { ...orders, max_msgs: 50, max_age: 1e12 } });
     await update({ subjects: ['orders.*', 'returns.*'], description: 'new', max_age: 2e12 });
-    assert.match(await undo(), /leaves max_age, which has changed again/);
+    assert.match(await undo(), /leaves max_age, because of a change/);
     const { max_msgs, subjects, description, max_age } = (await readStream()).config;
     assert.deepEqual([max_msgs, subjects, description, max_age], [100, ['orders.*', 'returns.*'], 'new', 2e12]);
+  });
+
+  it('keeps a duplicate window that a later max_age restricts @quick', async () => {
+    await create({ max_age: 3600e9 });
+    const undo = await change({ 'orders.json': { ...orders, max_age: 60e9, max_msgs: 5 } });
+    await update({ max_age: 90e9 });
+    await undo();
+    const { max_msgs, max_age, duplicate_window } = (await readStream()).config;
+    assert.deepEqual([max_msgs, max_age, duplicate_window], [-1, 90e9, 60e9]);
   });
 
   it('sets back subjects, sources and metadata by element @quick', async () => {
@@ -57,7 +66,7 @@ describe('the undo of an apply', () => {
       sources: [{ name: 'B', filter_subject: 'other' }, { name: 'C' }, { name: 'D' }],
       metadata: { 'a.b': '2', added: 'y', theirs: 'z' },
     });
-    assert.match(await undo(), /leaves sources, which has changed again/);
+    assert.match(await undo(), /leaves sources, because of a change/);
     const { config } = await readStream();
     assert.deepEqual(config.subjects.sort(), ['old', 'orders.*', 'theirs']);
     assert.deepEqual(config.sources?.map((each) => `${each.name}${each.filter_subject ?? ''}`).sort(), [
@@ -118,7 +127,10 @@ describe('the undo of an apply', () => {
     assert.equal((await readStream()).state.messages, 5);
     await runInShell(`${merge} --confirm ORDERS --yes`);
     assert.equal((await readStream()).state.messages, 20);
+    write({ 'worker.json': { ...worker, max_deliver: 7 } });
     await runInShell(save);
+    assert.match(read('worker.json'), /"max_deliver":7/);
+    write({ 'worker.json': worker });
     assert.doesNotMatch(read('orders.json'), /"max_msgs": ?5/);
     await run(0, 'drift', 'nats');
     rmSync(merge.split(' ')[2]!, { recursive: true });
@@ -170,5 +182,33 @@ describe('an apply that deletes', () => {
     assert.equal(readdirSync(folder('backups/prod')).filter((name) => /^\d/.test(name)).length, 1);
     await runInShell(`${findPrintedCommand(output.slice(output.indexOf('consumer c of ORDERS, run')))} --yes`);
     assert.equal((await withClient(url(), (_, jsm) => jsm.consumers.info('ORDERS', 'c'))).name, 'c');
+  });
+});
+
+describe('the deletion of several consumers of an interest stream', () => {
+  const { url, write, apply, folder } = useToolWithServer();
+
+  it('takes another safety backup if messages arrive in between @quick', async () => {
+    write({ 'orders.json': { ...orders, retention: 'interest' } });
+    await apply(0);
+    const names = ['a', 'b', 'c', 'd'];
+    await withClient(url(), async (nc, jsm) => {
+      for (const name of names)
+        await jsm.consumers.add('ORDERS', {
+          durable_name: name,
+          filter_subject: `orders.${name}`,
+          ack_policy: 'explicit' as never,
+        });
+      nc.subscribe('$JS.EVENT.ADVISORY.CONSUMER.DELETED.ORDERS.a', { callback: () => nc.publish('orders.d', 'late') });
+      await apply(
+        0,
+        ...names.flatMap((name) => ['--delete', `ORDERS/${name}`]),
+        '--confirm',
+        'ORDERS',
+        '--directory',
+        'backups',
+      );
+    });
+    assert.equal(readdirSync(folder('backups/prod')).filter((name) => /^\d/.test(name)).length, 2);
   });
 });

@@ -231,7 +231,7 @@ describe('parseConfiguration', () => {
         expectedMessage,
       );
     }
-    assertParseError('{"subjects":["a"],\n"name":7}', 'notABackup', 2, /does not specify a stream name/);
+    assertParseError('{"subjects":["a"],\n"name":7}', 'notABackup', 2, /"name": it must be a string/);
     assertParseError('{"subjects":["a"]}', 'notABackup', 1, /does not specify a stream name/);
     assertParseError('{"ack_policy":"none"}', 'notABackup', 1, /does not specify a consumer name/);
     assertParseError('{"durable_name":"A",\n"name":"B"}', 'notABackup', 2, /must be the same/);

@@ -1,3 +1,4 @@
+import { describeValue } from '../../../config/fields/describeField';
 import { describeShortDuration } from '../../../config/fields/describeShortDuration';
 import { withoutApplyMark } from '../../../config/fields/marks';
 import { effectiveFiltersOf } from '../../../config/fields/consumerSettings';
@@ -69,11 +70,11 @@ export function describeConsequences(
   ];
 }
 
-/** The server accepts some durations of less than a millisecond, such as an `ack_wait` of 30. */
+/** The server accepts some durations that were meant in another unit, such as an `ack_wait` of 30. */
 function describeShortDurations({ change: { kind, changes, values = [] } }: PlannedConfiguration): string[] {
   return [...values, ...changes.map(({ field, to }) => ({ field, value: to }))].flatMap((each) => {
-    const advice = describeShortDuration(kind, each, 1_000_000);
-    return advice === undefined ? [] : `${each.field} is less than a millisecond. ${advice}`;
+    const advice = describeShortDuration(kind, each);
+    return advice === undefined ? [] : `${each.field} is only ${describeValue(kind, each)}. ${advice}`;
   });
 }
 

@@ -58,12 +58,14 @@ export async function planUndo(
     !readErrors.streams.has(each.stream) &&
     (each.kind === 'stream' || !(readErrors.consumers.has(each.stream) || readErrors.consumer.has(entityKey(each))));
   const existing = saved.filter((each) => !isDeleted(each));
+  const reverted = new Set<string>();
   const configurations = await mapYielding(existing, (source) => {
     const live = findLiveConfig(account, source);
     if (live === undefined) return source;
     const applied = (updates.get(entityKey(source))?.changes ?? []).map(({ field, to }) => ({ field, value: to }));
     const { config, kept } = revertChanges(source.kind, { previous: source.config, live }, applied);
-    const warning = `The undo leaves ${joinNames(kept)}, which ${kept.length === 1 ? 'has' : 'have'} changed again since that apply.`;
+    const warning = `The undo leaves ${joinNames(kept)}, because of a change after that apply.`;
+    if (kept.length < applied.length) reverted.add(entityKey(source));
     return {
       ...source,
       config: source.kind === 'stream' ? withOverrides(config as StreamConfig, overrides) : config,
@@ -79,7 +81,11 @@ export async function planUndo(
   const deleted = saved.filter(isDeleted).map((each) => ({
     text: `The undo does not create ${describeName(each)} again, because it was deleted after that apply.`,
   }));
-  const advice = [...losses.map((each) => each.advice), ...deleted, ...(await describeStaleFiles(record, existing))];
+  const advice = [
+    ...losses.map((each) => each.advice),
+    ...deleted,
+    ...(await describeStaleFiles(record, reverted, account)),
+  ];
   return { configurations, undo: { advice, merges: losses.flatMap(({ merge }) => merge ?? []) } };
 }
 
@@ -111,25 +117,31 @@ async function describeLoss(
 /** Offers to set back the user's files, unless they were edited after the apply. */
 async function describeStaleFiles(
   { directory, updates }: UndoneApply,
-  undone: readonly SourceConfiguration[],
+  reverted: ReadonlySet<string>,
+  account: LiveAccount,
 ): Promise<Advice[]> {
   if (directory === undefined) return [];
-  const keys = new Set(undone.map(entityKey));
   const stale = await inParallel(updates, maxConcurrentReads, async (update) => {
-    const { file, changes } = update;
-    if (file === undefined || changes.length === 0 || !keys.has(entityKey(update))) return [];
+    const { file } = update;
+    if (file === undefined || !reverted.has(entityKey(update))) return [];
     const read = await readConfigurationFile(file.path);
     return 'sha256' in read && read.sha256 === file.sha256 ? [{ ...entityNameOf(update), path: file.path }] : [];
   });
   const [first, ...others] = stale.flat();
   if (first === undefined) return [];
   const streams = [...new Set([first, ...others].map(({ stream }) => stream))];
+  // The files of other consumers may have edits that are not applied yet.
+  const consumers = new Set([first, ...others].flatMap(({ consumer }) => consumer ?? []));
+  const live = new Set(streams.flatMap((stream) => [...(account.consumers.get(stream)?.keys() ?? [])]));
+  const excludeConsumers = consumers.size === 0 ? ['*'] : [...live].filter((name) => !consumers.has(name));
   const subject =
     others.length === 0 ? `The file ${first.path} has` : `${countOf(others.length + 1, 'file')} in ${directory} have`;
   return [
     {
       text: `${subject} the values that this undo sets back, so the next apply would repeat the change.`,
-      steps: [{ kind: 'saveConfiguration', streams, directory, added: [], goal: 'set the files back too' }],
+      steps: [
+        { kind: 'saveConfiguration', streams, directory, excludeConsumers, added: [], goal: 'set the files back too' },
+      ],
     },
   ];
 }

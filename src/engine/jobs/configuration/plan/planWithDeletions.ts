@@ -45,7 +45,9 @@ export async function planWithDeletions<Planned extends { items: PlannedConfigur
     const names = successors.get(item) ?? [];
     const isShared = [...successors].some(([other, all]) => other !== item && all.some((name) => names.includes(name)));
     const successor = names.length === 1 && !isShared ? names[0] : undefined;
-    const remedy = successor ? ' To rename the stream, stop its application now, and run the steps in the result.' : '';
+    const remedy = successor
+      ? ' While its application is stopped, they can be restored there from a safety backup.'
+      : '';
     const warning = `The messages and consumer positions of ${stream} do not move to ${joinNames(names)}.${remedy}`;
     return {
       ...item,
