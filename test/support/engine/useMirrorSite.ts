@@ -33,7 +33,8 @@ export function useMirrorSite(url: () => string) {
       await streams.create(origin);
       await site.addMirror(mirror, link);
       await streams.addConsumer('worker');
-      await streams.publish(saved);
+      // A limit of the origin must not remove the backed-up messages before the mirror has copied them.
+      await site.awaitMirror(await streams.publish(saved));
       await streams.consume('worker');
       await site.backUpOrders();
       await site.awaitMirror(await streams.publish(gap));
