@@ -3,10 +3,12 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { BackupListing, BackupResult, CopyBackupResult } from '../../../src/engine';
+import { formatSetFolderName } from '../../../src/engine/backupSet/layout/layout';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import type { BackupStatus } from '../../../src/engine/jobs/unattended/status/backupStatus';
 import { useTempDir } from '../../support/disk/tempDir';
 import { useLocationTool } from '../../support/engine/locationTool';
+import { eventually } from '../../support/eventually';
 import { scriptModule } from '../../support/scriptModule';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/network/relay';
@@ -143,6 +145,8 @@ describe('backup jobs of the command-line tool', () => {
     assert.match((await run(4, 'verify')).out, /manifest\.json is missing/);
     assert.equal((await runForResult<BackupStatus>(4, 'status')).unreadableSets.length, 1);
     assert.match((await run(0, 'list')).out, / good\n.* damaged +no readable manifest\n/);
+    // The name of an unreadable set does not tell whether it is older than a backup of the same second.
+    await eventually(() => assert.ok(formatSetFolderName(new Date()) > basename(directory)));
     await backUp();
     await run(0, 'status');
   });

@@ -98,7 +98,7 @@ describe('copy latest', () => {
 
   it('is incomplete if the key of an extra set is missing for a standalone copy', async () => {
     const encrypted = await site.backUp('--stream', 'ORDERS', '--recipient', testKey.recipient);
-    await site.backUp('--stream', 'EVENTS');
+    await site.backUp('--stream', 'EVENTS', '--no-encryption');
     assert.ok((await site.run(3, ...copy, '--full', '--quiet')).includes(`Could not copy ${encrypted}`));
     // A standalone copy is a new set, whose name lacks the suffix of a second backup within one second.
     assert.deepEqual(

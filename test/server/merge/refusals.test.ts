@@ -126,7 +126,7 @@ describe('a merge that is refused', () => {
     return withNatsServer({ version: server.version, config }, async ({ url }) => {
       await withClient(url, (_, jsm) => jsm.streams.add({ name: 'ORDERS' }));
       const { error } = await site.plan(backup, { settings: plainSettings(url) });
-      assert.match(error?.message ?? '', /publishers cannot be paused/);
+      assert.match(error?.message ?? '', /no permission to publish to "\$JS\.API\.STREAM\.UPDATE\.ORDERS"/);
     });
   });
 });

@@ -72,7 +72,7 @@ for (const version of natsServerVersions)
     it('keeps a value that a client writes during the repair', async () => {
       let write: Promise<unknown> | undefined;
       const hold = (bytes: Buffer) =>
-        bytes.includes('KV-Operation') ? (write ??= withBucket((kv) => kv.put('revoked', 'new'))) : undefined;
+        bytes.includes('HPUB $KV.TOKENS.') ? (write ??= withBucket((kv) => kv.put('revoked', 'new'))) : undefined;
       const relay = await startRelay({ target: new URL(site.url()).host, hold });
       site.select(relay.url);
       await rollBack()

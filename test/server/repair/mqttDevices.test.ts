@@ -68,7 +68,7 @@ for (const version of natsServerVersions) {
 
     for (const [reconnected, expectedCodes] of [
       [0, [0]],
-      [3, [3, 0]],
+      [3, [3, 2, 0]],
     ] as const) {
       it(`gives six devices their backlog and new messages if ${reconnected} have reconnected`, async () => {
         for (const device of devices) await subscribeAndLeave(device);

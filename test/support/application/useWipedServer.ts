@@ -34,13 +34,17 @@ export function useWipedServer(options: () => NatsServerOptions) {
     },
 
     /**
-     * Runs `repair`, then the command that it prints if it is incomplete, and restarts the server if the output asks for
+     * Runs `repair`, then the command that it prints and the confirmation of that, and restarts the server if the output asks for
      * that. Returns the exit codes and the output of all commands.
      */
     async followRepair(): Promise<{ codes: (number | null)[]; output: string }> {
       const first = await runApproved(['repair', ...target()]);
-      const printed = first.code === 0 ? undefined : /^\s*jetstream-backup (.*)$/m.exec(first.output)?.[1];
-      const runs = printed === undefined ? [first] : [first, await runApproved(splitWords(printed))];
+      const runs = [first];
+      for (let last = first; last.code !== 0 && runs.length < 3; ) {
+        const printed = /^\s*jetstream-backup (.*)$/m.exec(last.output)?.[1];
+        if (printed === undefined) break;
+        runs.push((last = await runApproved(splitWords(printed))));
+      }
       const output = runs.map((run) => run.output).join('\n');
       if (/restart the server/i.test(output)) {
         await server.end();
