@@ -132,6 +132,8 @@ function toCommand(
         words: ['apply', step.source, ...formatFlag('stream', step.streams), '--update-streams'],
         saves: 'records',
       };
+    case 'copyBackup':
+      return { goal: 'copy the backup', words: ['copy', step.source, invocation.directory], namesLocations: true };
     case 'assess':
       if (invocation.command === 'assess') return undefined;
       return { goal: 'see the steps that recover the servers', words: ['assess'] };

@@ -14,6 +14,8 @@ export interface Command {
   words: string[];
   /** True if the command needs no server. */
   isOffline?: true;
+  /** True if the command's arguments are its locations, so that it needs only the flags of object storage. */
+  namesLocations?: true;
   /** True if the command rejects the flags of object storage. */
   isLocal?: true;
   /** Whether the command reads archives or only writes them. */
@@ -65,6 +67,12 @@ export async function findScope(invocation: Invocation, signal: AbortSignal | un
 /** Returns a command with the keys, the location and the connection of its scope. */
 export async function formatToolCommand(command: Command, scope: Scope): Promise<ShellCommand> {
   const { flags } = scope.invocation;
+  if (command.namesLocations)
+    return new ShellCommand([
+      'jetstream-backup',
+      ...command.words,
+      ...repeatFlags(flags, ['allow-programs', ...namesOf(storageFlags)]),
+    ]);
   const words = [
     ...command.words,
     ...(await formatSafetyFlags(command, scope)),

@@ -22,6 +22,8 @@ export function readVariables(command: CommandName, flags: FlagValues, env: Node
   for (const flag of Object.keys(flagVariables) as VariableFlag[]) {
     const value = env[flagVariables[flag]];
     if (value === undefined || [flag, ...(otherReplacements[flag] ?? [])].some((name) => name in flags)) continue;
+    // Any other copy keeps the encryption of its source.
+    if (command === 'copy' && flag === 'recipients-file' && !flags.all) continue;
     if (value !== '') variables[flag] = value;
     else if (listAcceptedFlags(command).includes(flag))
       throw new BackupError('invalidOption', `${flagVariables[flag]} is empty. Set it to a path, or unset it.`);

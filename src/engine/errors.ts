@@ -288,3 +288,9 @@ function fileErrorCode(error: unknown): ErrorCode | undefined {
   if (!(error instanceof Error) || !('code' in error) || !('syscall' in error)) return undefined;
   return error.code === 'ENOSPC' || error.code === 'EDQUOT' ? 'diskFull' : 'fileAccess';
 }
+
+/** Returns the error that stops a read, because ignoring the record would return erased messages. */
+export function damagedErasureError(id: string, cause?: unknown): BackupError {
+  const text = `The record of erasure ${id} is damaged, so no messages were read. Remove it with forget --undo ${id}, and repeat its forget command.`;
+  return new BackupError('fileAccess', text, { cause });
+}

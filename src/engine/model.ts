@@ -534,3 +534,21 @@ export interface AccountLimits {
   /** Whether every stream must set `max_bytes`. */
   maxBytesRequired: boolean;
 }
+
+/** The messages of a subject that an erasure hides. */
+export interface OmittedSubject {
+  /** A subject, which may contain wildcards. */
+  subject: string;
+  /** Time of the last omitted message (RFC 3339). Default: no limit. */
+  until?: string;
+}
+
+/** The subjects of one erasure. They can be personal data, so they are `encrypted` if the archives are: an age file, in base64. */
+export type Omission = { id: string } & ({ subjects: OmittedSubject[] } | { encrypted: string });
+
+/** The numbers of the messages that omissions have removed from an archive. */
+export interface ErasedCounts {
+  messages: number;
+  /** Those that only the last omission has removed. `values` excludes delete markers. */
+  last: { messages: number; values: number };
+}

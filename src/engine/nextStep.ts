@@ -43,6 +43,8 @@ type StepAction =
   | { kind: 'backUp'; streams?: string[] }
   /** Repeats the tool's backup with its options, but without the memory streams that it could not save. */
   | { kind: 'repeatBackup'; exclude: string[] }
+  /** Copies a local set to the backup location. */
+  | { kind: 'copyBackup'; source: string }
   /** Replaces the lost origin `stream` with its mirror. */
   | { kind: 'promoteMirror'; stream: string; mirror: string; assumeLost?: string[] }
   | { kind: 'removePeer'; stream: string; server: string }

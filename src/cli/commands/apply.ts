@@ -21,9 +21,11 @@ import {
   toDryRunResult,
   toPlainError,
   undoFolderOf,
+  type NextStep,
   type OperationContext,
+  type RestoreConfigurationResult,
 } from '../../engine';
-import { countOf, joinNames, onlyNamedStreamOf } from '../../engine/helpers';
+import { countOf, joinNames, onlyNamedStreamOf, traitsOf } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
 import { checkSafetyBackups, readBackUpFirst } from '../checkSafetyBackups';
 import { describeNextSteps } from '../formatNextStep';
@@ -132,9 +134,19 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
   return {
     ...report,
     details: [...remarks, ...[...details].filter((line) => !printed.has(line))],
-    steps: [...(report.steps ?? []), ...offerRecreation(plan, source)],
+    steps: [...(report.steps ?? []), ...offerRecreation(plan, source), ...offerCopies(invocation, result)],
     result,
   };
+}
+
+/** The safety backup of a deleted stream is its last state, but a safety backup is never written to a bucket. */
+function offerCopies({ directory }: Invocation, { deleted = [] }: RestoreConfigurationResult): NextStep[] {
+  if (traitsOf(directory).isOnDisk) return [];
+  return deleted.flatMap(({ stream, consumer, savedIn, error }) =>
+    savedIn === undefined || (consumer ?? error) !== undefined
+      ? []
+      : { kind: 'copyBackup', source: savedIn, goal: `keep the last state of ${stream} with your other backups` },
+  );
 }
 
 /** Returns the failure of `--check` if the same command without `--dry-run` would stop for a missing confirmation. */

@@ -26,7 +26,7 @@ export function interpretFlags(invocation: Invocation): Invocation {
   warnOfLists(invocation);
   explainDurations(invocation);
   const flags = { ...invocation.flags };
-  for (const flag of ['before', 'until', 'as-of'] as const) {
+  for (const flag of ['before', 'until', 'as-of', 'changed-since', 'changed-until'] as const) {
     const text = flags[flag] ?? '';
     const time = parseUserTime(text);
     if (time === undefined) continue;
@@ -43,7 +43,7 @@ function checkLocations(invocation: Invocation): void {
   const locations = [
     { label: originOf('directory', variables), path: flags.directory ?? variables.directory, mayCreate },
     { label: originOf('safety-directory', variables), path: flags['safety-directory'], mayCreate },
-    { label: 'The target', path: command === 'copy' ? positionals[1] : undefined, mayCreate: true },
+    { label: 'The target', path: command === 'copy' ? positionals.at(-1) : undefined, mayCreate: true },
     { label: 'The folder', path: command === 'export' ? positionals[0] : undefined, mayCreate },
   ];
   for (const location of locations) {

@@ -9,11 +9,9 @@ import { translateNatsCommand } from './translateNatsCommand';
 const commandSynonyms = new Map<string, CommandName>([
   ['snapshots', 'list'],
   ['ls', 'list'],
-  ['forget', 'prune'],
   ['check', 'verify'],
   ['validate', 'verify'],
   ['dump', 'get'],
-  ['diff', 'drift'],
   ['snapshot', 'backup'],
 ]);
 

@@ -1,7 +1,8 @@
 /** Creates and recovers the keys of encrypted files. For worker threads, because it loads the age library. */
 import { hkdfSync, randomBytes } from 'node:crypto';
 import type { Identity, Recipient } from 'age-encryption';
-import { createFileKey, decryptFileKey, type FileKey } from '../archive/age/ageHeader';
+import { createFileKey, decryptFileKey, findHeader, type FileKey } from '../archive/age/ageHeader';
+import { AgeDecryptor } from '../archive/age/agePayload';
 import { loadChunkCipher, tagBytes } from '../archive/age/chunkCipher';
 import { BackupError } from '../errors';
 import { requestKeys } from './keyRequests';
@@ -43,6 +44,20 @@ export async function recoverFileKey(path: string, header: Buffer): Promise<File
   if (key !== undefined) return key;
   const reason = keys.length === 0 ? 'no private key is available' : 'none of the available private keys decrypts it';
   throw new BackupError('keyRequired', `${path} is encrypted, and ${reason}. ${missingKeyHint}`);
+}
+
+/**
+ * Decrypts a file that is in memory.
+ *
+ * @throws BackupError as {@link recoverFileKey}
+ */
+export async function decryptSmallFile(label: string, file: Buffer): Promise<Buffer> {
+  return await decryptBytes(await recoverFileKey(label, findHeader(file)), file);
+}
+
+export async function decryptBytes(key: FileKey, file: Buffer): Promise<Buffer> {
+  const decryptor = await AgeDecryptor.create(key, file.length);
+  return decryptor.decrypt(0, file.subarray(key.header.length), (size) => Buffer.alloc(size));
 }
 
 /** Returns the key in memory. It wraps a file key the way age does for a passphrase, with HKDF in place of scrypt. */

@@ -505,6 +505,18 @@ export interface DeleteBackupResult {
 /** `good` means that the files match the manifest and that no verification or drill has failed. */
 export type BackupCondition = 'good' | 'incomplete' | 'unverified' | 'damaged' | 'future' | 'archived';
 
+/** The result of copying some streams, or all sets of a context. */
+export interface CopySetsResult {
+  /** Absolute path or address of the context's folder in the target. */
+  directory: string;
+  /** The sets that were written, oldest first. */
+  copied: string[];
+  /** The sets that the target already had. */
+  existing: string[];
+  /** For a copy of all sets, the folders of the source that have other data and were not copied. */
+  leftBehind?: string[];
+}
+
 /** Decision of the retention rule for one backup set. */
 export interface PrunedSet {
   /** Absolute path of the set. */
@@ -515,7 +527,11 @@ export interface PrunedSet {
   /** Total size of the set's files. */
   bytes: number;
   condition: BackupCondition;
-  action: 'keep' | 'remove';
+  /** `reduce` writes a new set with only `keptStreams`, and then removes this one. */
+  action: 'keep' | 'remove' | 'reduce';
+  keptStreams?: string[];
+  /** Absolute path of the reduced set, once it is written. */
+  reducedTo?: string;
   /** Reason for the action, in one sentence. */
   why: string;
   /** Present if the rule would remove the set, but newer backups must be checked first. `why` names the next step. */

@@ -10,7 +10,6 @@ import { planBucketMerge } from './entries/restore/planBucketMerge';
 import { planEntries } from './entries/restore/planEntries';
 import { restoreEntries } from './entries/restore/restoreEntries';
 import { WritableBucket } from './entries/restore/writableBucket';
-import type { BucketSource } from './entries/revisions';
 import { ServerBucket } from './entries/serverBucket';
 import type { TaskContext } from './entries/taskContext';
 import type { BucketArchive, BucketServer, BucketTask } from './threads/bucketTasks';
@@ -34,8 +33,8 @@ export async function runBucketTask(task: Task, context: TaskContext): Promise<T
     return await withSource(task, context, (source) => listRevisions(source, task.name));
   if (task.kind === 'compareBucket') {
     const backup = await openBackedUpBucket(bucket, task.from, context);
-    return await withServer(task, task.server, context, async (server) =>
-      compareBucket(backup, await server.withStoredSubjects(), task, context),
+    return await withSource({ ...task, from: task.to }, context, (other) =>
+      compareBucket(backup, other, task, context),
     );
   }
   if (task.kind === 'planBucketMerge') {
@@ -54,9 +53,9 @@ export async function runBucketTask(task: Task, context: TaskContext): Promise<T
 }
 
 async function withSource<T>(
-  task: Task & { from: object },
+  task: Pick<Task, 'kind' | 'bucket'> & { from: BucketServer | BucketArchive<VerifyTask> },
   context: TaskContext,
-  body: (source: BucketSource) => Promise<T>,
+  body: (source: ArchivedBucket | ServerBucket) => Promise<T>,
 ): Promise<T> {
   const { bucket, from } = task;
   if ('archive' in from) return await body(await openBackedUpBucket(bucket, from, context));
@@ -68,7 +67,7 @@ async function openBackedUpBucket(bucket: Bucket, from: BucketArchive<VerifyTask
 }
 
 async function withServer<T>(
-  { kind, bucket }: Task,
+  { kind, bucket }: Pick<Task, 'kind' | 'bucket'>,
   { settings, force }: BucketServer,
   { signal }: TaskContext,
   body: (server: ServerBucket) => Promise<T>,

@@ -68,8 +68,10 @@ import { RollbackPrompts } from './rollBack/rollbackPrompts';
 import { createRollBackStreamCommand } from './rollBack/rollBackStream';
 import { createSalvageStoreCommand } from './salvage/salvageStore';
 import { createScheduleBackupsCommand } from './schedules/scheduleBackups';
+import { createCopyAllBackupsCommand } from './sets/copyAllBackups';
 import { createCopyBackupCommand } from './sets/copyBackup';
 import { createDeleteBackupCommand } from './sets/deleteBackup';
+import { createForgetMessagesCommand } from './sets/forgetMessages';
 import { createPruneBackupsCommand } from './sets/pruneBackups';
 import { createRenameBackupCommand } from './sets/renameBackup';
 import { createStorageCommands } from './storage/storageCommands';
@@ -217,6 +219,8 @@ export function createCommands(
     ...createPlanCommands(plans, configurationPrompts),
     ...createMessagesCommands(services.messages),
     exportMessages: createExportMessagesCommand(services),
+    copyAllBackups: createCopyAllBackupsCommand(services),
+    forgetMessages: createForgetMessagesCommand(services),
     ...createRecoveryRowCommands(services, systemContexts),
     ...createStorageCommands(services),
     restoreLostStreams: createRestoreLostStreamsCommand(services, contextPrompts, restorePrompts),

@@ -171,7 +171,7 @@ async function runPruneTask(definition: RawOptions, run: TaskRun): Promise<RunRe
     if (!isApproved && !(await confirm(question, warning === undefined ? detail : `${warning} ${detail}`, t('Delete'))))
       throw new BackupError('cancelled', t('The task was canceled. Nothing was deleted.'));
   };
-  return await runPrunePlan(sets, { isDryRun, approve }, (approved) =>
+  return await runPrunePlan(sets, { isDryRun, isUnattended: isApproved, approve }, (approved) =>
     run.verbs.pruneBackups({ ...options, confirm: [...approved], forGood: true }),
   );
 }

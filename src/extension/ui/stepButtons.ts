@@ -24,6 +24,7 @@ interface StepCommand {
     | 'assessRecovery'
     | 'backupConfiguration'
     | 'compareBucket'
+    | 'copyBackup'
     | 'resolveOperation'
     | 'restoreConfiguration'
     | 'restoreEntry'
@@ -151,6 +152,8 @@ function toCommand(
       return { id: 'backupStream', targets: select(step.streams) };
     case 'repeatBackup':
       return { id: 'backupStream', targets: [{}] };
+    case 'copyBackup':
+      return { id: 'copyBackup', targets: [{ source: step.source }] };
     case 'promoteMirror':
       return { id: 'promoteMirror', targets: [{ stream: step.stream }] };
     case 'removePeer':
@@ -192,6 +195,8 @@ function formatTitle({ id, targets }: StepCommand): string {
       return t('Apply Settings of {0}…', streamsLabel);
     case 'compareBucket':
       return t('Compare {0} with the Backup', streamsLabel);
+    case 'copyBackup':
+      return t('Copy Backup to…');
     case 'restoreEntry':
       return t('Restore Entries of {0}…', streamsLabel);
     case 'resolveOperation':

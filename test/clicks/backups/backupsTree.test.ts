@@ -190,7 +190,7 @@ describe('the Backups view in the workbench', () => {
     await deleteStream(url, 'ORDERS');
     const vscode = cleanUp(await openWithContexts(temp(), { local: { url } }), (each) => each.close());
     await vscode.openContainer('JetStream');
-    const groupMenu = ['Show Backup History', 'Prune Backups…', ...fileMenu];
+    const groupMenu = ['Show Backup History', 'Prune Backups…', 'Copy All Backups to…', ...fileMenu];
     assert.deepEqual(await vscode.readMenuEntries('Backups', /^unknown1 backup/), groupMenu);
 
     await vscode.clickRowButton('Backups', /^local1 backup/, 'Restore Streams…');

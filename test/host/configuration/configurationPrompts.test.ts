@@ -229,6 +229,9 @@ describe('interactive configuration commands', () => {
       await prompts.notification(summary, 'Undo');
       await pressPageButton('Undo and Merge…');
       await prompts.type(/ORDERS will be paused/, 'ORDERS');
+      // The merge also affects the consumer NEW, which the plan did not state.
+      await (await prompts.review('Restore ORDERS into prompted')).press('Merge');
+      await prompts.type(/ORDERS/, 'ORDERS');
       await prompts.notification(/^Merged ORDERS/);
       await prompts.notification(/Configuration of prompted: 1 updated\. The file .* has the values that this undo/);
       assert.deepEqual(await readOrders(), { maxMsgs: -1, maxAge: 0, messages: 500 });

@@ -59,6 +59,7 @@ function readSections(page: string): { heading: string; examples: Example[] }[] 
 function maskMeasurements(output: string): string {
   return output
     .replaceAll(/\d{4}-\d\d-\d\dT[\d:.-]+Z(-\d+)?/g, '<time>')
+    .replaceAll(/(?<=erasure )[\da-f]{8}/g, '<id>')
     .replaceAll(/\d\d:\d\d UTC/g, '<time>')
     .replaceAll(/\([^()]* ago\)/g, '<age>')
     .replaceAll(/[\d.]+ (B|KiB|ms|s|min)\b/g, '<amount>')
@@ -77,6 +78,8 @@ describe('the shell examples of the task pages', () => {
   let local: NatsServer;
   /** Replaces the time after `--before` in an example. */
   let timeBeforeDamage = '';
+  /** Replaces the name of the first set of a `diff`. */
+  let olderSet = '';
   /** Replaces the time that a `jq` example compares with. */
   let searchStartTime = '';
 
@@ -202,6 +205,31 @@ describe('the shell examples of the task pages', () => {
     'Restore with only age and the NATS CLI': { check: () => assertOrders(500, newCluster) },
     // Schedule and retain
     'Remove old backups': { prepare: () => backUp().then(backUp).then(backUp) },
+    // Control what your backups hold
+    'Find what fills the location': { prepare: backUp },
+    'Find what changed': {
+      prepare: async () => {
+        olderSet = findNewest(backups());
+        timeBeforeDamage = new Date().toISOString();
+        await backUp();
+        await putUrl('wrong').then(backUp);
+      },
+      exitCodes: [5],
+      check: assertUrlIsIntact,
+    },
+    'Erase a customer': {
+      prepare: async () => {
+        rmSync(backups(), { recursive: true });
+        await withClient(prod.url, async (nc, jsm) => {
+          await jsm.streams.add({ name: 'INVOICES' });
+          for (let id = 1; id <= 83; id++) await nc.jetstream().publish('orders.c7.new', `order ${id} of a customer`);
+        });
+        await backUp();
+      },
+    },
+    'Change a key': {
+      prepare: () => run('age-keygen -o old.key && age-keygen -o new.key && age-keygen -y new.key > new.txt'),
+    },
     // Restore
     'Find a backup': { prepare: backUp },
     'Search a backup': {
@@ -317,7 +345,8 @@ describe('the shell examples of the task pages', () => {
   function insertTimes(script: string): string {
     return script
       .replace(/(undo\/)?\d{4}-[\d-]+T[\d-]+Z(-\d+)?/, (_, undo: string = '') => undo + findNewest(backups(undo)))
-      .replace(/(?<=--before )\S+/, timeBeforeDamage)
+      .replace(/(?<= diff )\S+/, olderSet)
+      .replace(/(?<=--before |--changed-since )\S+/, timeBeforeDamage)
       .replace(/(?<=\.time >= ")[^"]+/, searchStartTime);
   }
 

@@ -1,52 +1,14 @@
 import assert from 'node:assert/strict';
 import type { BackupResult } from '../../../src/engine';
 import { withNatsServer } from '../../support/servers/natsServer';
-import { errorReply, type Fault } from '../../support/storage/faultyProxy';
-import { useS3Tool, type ToolOptions, type ToolRun } from '../../support/storage/useS3Tool';
+import { assertNoDamageReported, atEachStep, killAt, rejectAt, type Hook } from '../../support/storage/faultAtEachStep';
+import { useS3Tool } from '../../support/storage/useS3Tool';
 import { createBigStream } from '../../support/streams/bigStream';
 import { withClient } from '../../support/streams/sampleStreams';
-
-type Hook = NonNullable<ToolOptions['hook']>;
 
 const nextDay = { dateShiftMs: 25 * 3_600_000 };
 const backUpSmall = ['backup', '--stream', 'SMALL'];
 const prune = ['prune', '--keep-last', '1', '--yes'];
-
-/** Kills the tool after the server has carried out its `step`th change. */
-function killAt(step: number, onHit: () => void): Hook {
-  let count = 0;
-  return ({ method }, tool): Fault | undefined => {
-    if (method === 'GET' || ++count < step) return undefined;
-    return count > step ? 'reset' : (reply) => (onHit(), tool.kill('SIGKILL'), reply);
-  };
-}
-
-/** Rejects the `step`th request with an error that is not retried. The repetition of a listing is not a step. */
-function rejectAt(step: number, onHit: () => void): Hook {
-  const unconfirmed = new Set<string>();
-  let count = 0;
-  return ({ query }) => {
-    if (query.has('list-type') && unconfirmed.delete(String(query))) return undefined;
-    unconfirmed.add(String(query));
-    return ++count === step ? (onHit(), errorReply(400, 'InvalidRequest')) : undefined;
-  };
-}
-
-/** Calls `attempt` with a fault at each step, until the command ends before that step. */
-async function atEachStep(fault: typeof killAt, attempt: (hook: Hook) => Promise<void>): Promise<void> {
-  for (let step = 1, isHit = true; isHit; step++) {
-    isHit = false;
-    await attempt(fault(step, () => (isHit = true))).catch((cause: unknown) => {
-      throw new Error(`At step ${step}: ${String(cause)}`, { cause });
-    });
-    assert.ok(isHit || step > 3, 'the command made hardly any requests');
-  }
-}
-
-function assertNoDamageReported({ code, out }: ToolRun): void {
-  assert.ok([null, 0, 1, 3].includes(code), out);
-  assert.doesNotMatch(out, /is damaged|"code": ?"(archive|internal|notABackup|fileAccess)/);
-}
 
 describe('the command-line tool, interrupted at each step in object storage', () => {
   const { s3, version, url, run, succeed, intactSets, snapshot } = useS3Tool();

@@ -79,7 +79,8 @@ export async function readListedStreams(
   });
   if (streams.some(({ problem }) => problem !== undefined)) await locationOf(path).assertNotDeleted(path);
   const userEncryption = manifest.safety === 'copy' ? undefined : manifest.encryption;
-  return userEncryption === undefined ? streams : streams.map((stream) => ({ ...stream, userEncryption }));
+  const { omits } = manifest;
+  return streams.map((stream) => ({ ...stream, ...(userEncryption && { userEncryption }), ...(omits && { omits }) }));
 }
 
 async function indexFiles({ files }: Manifest): Promise<ReadonlyMap<string, ManifestFileEntry>> {

@@ -8,7 +8,7 @@ import {
 import type { StreamSample } from '../streamSample';
 import type { Deployment } from './deployment';
 import { findPointWithNewerMessages } from './findPointWithNewerMessages';
-import { listPartialLosses, type PartialLoss } from './partialLosses';
+import { listPartialLosses, partialLossPeriodMs, type PartialLoss } from './partialLosses';
 import type { StreamFinding, ResetAcceptance } from './records';
 import type { Ending, StreamReplay } from './streamReplay';
 
@@ -39,6 +39,8 @@ export interface StreamHistory {
   repairedResets: Reset[];
   /** The partial losses of the last 30 days that are not repaired, oldest first. */
   partialLosses: PartialLoss[];
+  /** The earlier partial losses that still keep their last copy, oldest first. They are no longer reported. */
+  lastingLosses: PartialLoss[];
   /** The repaired partial losses whose messages no later backup has saved again. */
   unsavedRepairs: PartialLoss[];
   /** The losses of the last 30 days that are too unlikely to report, but protect a restore point. */
@@ -82,7 +84,10 @@ export function buildHistory(replay: StreamReplay, input: HistoryInput): StreamH
   const salvaged = points.filter(isSalvaged).filter(isUsable);
   const reported = replay.partialLosses.filter(({ isPrecaution }) => !isPrecaution);
   const unreported = replay.partialLosses.filter(({ isPrecaution }) => isPrecaution);
-  const partialLosses = listPartialLosses(reported, salvaged, listRegularPoints, latest, input.now);
+  const { partialLosses = [], earlierLosses = [] } = Object.groupBy(
+    listPartialLosses(reported, salvaged, listRegularPoints, latest, input.now),
+    ({ seenAt }) => (input.now - seenAt < partialLossPeriodMs ? 'partialLosses' : 'earlierLosses'),
+  );
   const isSavedSince = (time: number) =>
     (latest?.time ?? 0) > time && ![...resets, ...partialLosses].some(({ seenAt }) => seenAt > time);
   const findSafetyBackup = () =>
@@ -96,6 +101,9 @@ export function buildHistory(replay: StreamReplay, input: HistoryInput): StreamH
     acceptedResets: listResets(true),
     repairedResets: endings.filter((each) => each.restoredAt !== undefined).map((each) => toReset(each, replay)),
     partialLosses: partialLosses.filter(({ restoredAt }) => restoredAt === undefined),
+    lastingLosses: earlierLosses.filter(
+      ({ restoredAt, isStray }) => !isStray && (restoredAt === undefined || !isSavedSince(restoredAt)),
+    ),
     unsavedRepairs: partialLosses.filter(({ restoredAt }) => restoredAt !== undefined && !isSavedSince(restoredAt)),
     precautions: listPartialLosses(unreported, [], listRegularPoints, latest, input.now),
     missingSince: replay.missingSince,

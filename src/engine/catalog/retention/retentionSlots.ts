@@ -8,7 +8,7 @@ export interface RetentionRule {
   /** Number of recent weeks for which the last backup is kept. Weeks start on Monday. */
   weekly?: number;
   monthly?: number;
-  /** Days for which a deleted stream keeps its last backup, from the first backup that missed it. Default: indefinitely. */
+  /** Days for which a last copy is kept, from the first backup that missed its stream or its messages. Default: indefinitely. */
   keepDeletedDays?: number;
 }
 
@@ -24,6 +24,11 @@ const periods = {
 } as const;
 
 type Period = keyof typeof periods;
+
+/** Returns the time that a rule's longest period covers, in milliseconds. */
+export function longestPeriodOf({ daily = 0, weekly = 0, monthly = 0 }: RetentionRule): number {
+  return Math.max(daily, weekly * 7, monthly * 31) * dayMs;
+}
 
 export type SlotReason = 'newest' | 'keepLast' | Period;
 

@@ -123,9 +123,26 @@ export class BucketClient {
   compare(request: CompareBucketRequest, ctx: OperationContext): Promise<BucketComparison> {
     const { bucket, filter = '', limit = defaultMaxDifferences } = request;
     return this.start(request, ctx, async (run) => {
-      const sides = { from: await findBucketArchive(request, run), server: serverOf(request) };
+      const sides = { from: await findBucketArchive(request, run), to: serverOf(request) };
       return await run.runTask({ kind: 'compareBucket', ...taskBaseOf(bucket), ...sides, filter, limit });
     });
+  }
+
+  /** Compares two backups of a bucket. In the result, `other` takes the place of the server. */
+  compareBackups(
+    location: BackedUpBucket,
+    other: string,
+    limit: number,
+    ctx: OperationContext,
+  ): Promise<BucketComparison> {
+    const { bucket } = location;
+    return this.start(location, ctx, (run) =>
+      run.open(other).use(async () => {
+        const from = await findBucketArchive(location, run);
+        const to = await findBucketArchive({ bucket, source: other }, run);
+        return await run.runTask({ kind: 'compareBucket', ...taskBaseOf(bucket), from, to, limit });
+      }),
+    );
   }
 
   /**

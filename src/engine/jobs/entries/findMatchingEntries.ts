@@ -45,6 +45,6 @@ export async function findMatchingEntries(
 }
 
 /** Converts a final `>`, with which NATS selects all keys below a prefix. No key can contain that token. */
-function toPattern({ kind }: Bucket, text: string): string {
+export function toPattern({ kind }: Bucket, text: string): string {
   return kind === 'kv' ? text.replace(/(?<=^|\.)>$/, '*') : text;
 }

@@ -49,7 +49,8 @@ export async function readEntryHistory(
   const history: EntryHistory = { revisions: [], backups: 0, unreadable: [] };
   const listRevisions = async (backup: OpenedBackup): Promise<PointReading & { revisions: readonly BucketEntry[] }> => {
     const stream = await findBucketStream(backup, bucket, run);
-    const listed = await cache.get(buildVerifyTask(stream), name, async () => {
+    const { omissions = [] } = await backup.withErasures(stream, run);
+    const listed = await cache.get(buildVerifyTask(stream), [name, ...omissions.map(({ id }) => id)], async () => {
       const from = await fetchBucketArchive(backup, stream, run);
       return await run.runTask({ kind: 'listRevisions', ...taskBaseOf(bucket), from, name });
     });

@@ -14,11 +14,19 @@ export class RevisionCache {
   private readonly lists = new Map<string, readonly BucketEntry[]>();
   private items = 0;
 
-  /** Returns the revisions of an entry. Calls `read` unless they are cached and the archive is unchanged. */
-  async get(archive: VerifyTask, name: string, read: () => Promise<BucketEntry[]>): Promise<readonly BucketEntry[]> {
+  /**
+   * Returns the revisions of an entry. Calls `read` unless they are cached and the archive is unchanged.
+   *
+   * @param query The entry's name, and the IDs of the erasures that apply.
+   */
+  async get(
+    archive: VerifyTask,
+    query: readonly string[],
+    read: () => Promise<BucketEntry[]>,
+  ): Promise<readonly BucketEntry[]> {
     const { archivePath: path } = archive;
     const identity = await readStoredFingerprint(path);
-    const key = JSON.stringify([archive, identity, name]);
+    const key = JSON.stringify([archive, identity, query]);
     const revisions = this.lists.get(key) ?? (await read());
     if (!this.lists.delete(key)) this.items += 1 + revisions.length;
     this.lists.set(key, revisions);

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import type { ConfigurationSource } from '../../backupSet/configuration/configurationSource';
 import { withReadLock } from '../../backupSet/location/locationOf';
 import { withAddress } from '../../backupSet/location/s3/downloadArchive';
@@ -5,8 +6,9 @@ import { identifySource, type IdentifiedSource } from '../../backupSet/manifest/
 import { ManifestCache } from '../../backupSet/manifest/manifestCache';
 import { awaitSource, classifySource, type ClassifiedSource } from '../../backupSet/read/classifySource';
 import { inspectClassifiedSource } from '../../backupSet/read/inspectSource';
-import type { BackupSource } from '../../backupSet/read/source';
+import type { BackupSource, SourceStream } from '../../backupSet/read/source';
 import { readConfigurations, type SourceHints } from '../../backupSet/sources/readConfigurations';
+import { readApplicableErasures, selectErasures, type Erasure } from '../../catalog/logs/erasureLog';
 import { CopyHolder } from '../../disk/temporary/copyHolder';
 import { createTemporaryFile, type TemporaryEntry } from '../../disk/temporary/temporaryFolder';
 import { isBackupError } from '../../errors';
@@ -31,6 +33,8 @@ export class OpenedBackup {
   private readonly originals = new Map<string, string>();
   /** The folders or files that the inspected streams are in. */
   private readonly roots = new Set<string>();
+  /** The erasures of each context's folder. */
+  private readonly erasures = new Map<string, Promise<Erasure[]>>();
   /** The tar file that the source was unpacked from, if any. */
   packedFile: string | undefined;
   private classified: ClassifiedSource | undefined;
@@ -103,6 +107,7 @@ export class OpenedBackup {
   reload({ keepsManifests = false } = {}): void {
     this.classified = undefined;
     this.inspected = undefined;
+    this.erasures.clear();
     if (!keepsManifests) this.manifests = new ManifestCache();
   }
 
@@ -134,9 +139,27 @@ export class OpenedBackup {
    * @throws BackupError as {@link fetchArchives}
    */
   async fetch(streams: readonly StreamArchive[], ctx: OperationContext): Promise<LocalArchives> {
-    const archives = await fetchArchives(streams, this.copies, ctx);
+    const erased = await Promise.all(streams.map((stream) => this.withErasures(stream, ctx)));
+    const archives = await fetchArchives(erased, this.copies, ctx);
     for (const [address, copy] of archives.listCopies()) this.originals.set(copy.path, address);
     return archives;
+  }
+
+  /**
+   * Adds the recorded erasures that apply to a restore point to its `omissions`. Every reader of a set's messages passes here.
+   *
+   * @throws BackupError as `readApplicableErasures`
+   */
+  async withErasures<T extends StreamArchive>(stream: T, { emit }: OperationContext): Promise<T> {
+    const { name, folder, manifestEntry, problem, omits = [], omissions = [] } = stream as SourceStream;
+    if (manifestEntry === undefined || problem !== undefined) return stream;
+    const contextFolder = dirname(dirname(dirname(folder)));
+    const { erasures } = this.parent ?? this;
+    const reading = erasures.get(contextFolder) ?? readApplicableErasures(contextFolder, emit);
+    erasures.set(contextFolder, reading);
+    const takenAt = Date.parse(manifestEntry.takenAt ?? '') || 0;
+    const own = selectErasures(await reading, name, takenAt).filter(({ id }) => !omits.includes(id));
+    return own.length === 0 ? stream : { ...stream, omissions: [...own, ...omissions] };
   }
 
   /**

@@ -3,20 +3,21 @@ import { compareNames } from '../../nats/api/jetstreamApi';
 import { listDeletedSequences } from '../../nats/api/streamDetails';
 import type { BucketComparison, EntryDifference } from '../../results/bucketResults';
 import { inParallel } from '../../util/async/inParallel';
+import { streamNameOf } from '../../util/bucketNames';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
 import type { ArchivedBucket } from './archivedBucket';
 import { createEntryFilter } from './entryFilter';
-import { haveSameContent, readRevisions, toHashedRevision, type HashedRevision } from './revisions';
+import { haveSameContent, readRevisions, toHashedRevision, type BucketSource, type HashedRevision } from './revisions';
 import type { ServerBucket } from './serverBucket';
 import { trackProgress, type TaskContext } from './taskContext';
 
 /** Number of entries that are compared together. */
 const batchSize = 2048;
 
-/** Compares the latest revision of each entry in a backup with the server. */
+/** Compares the latest revision of each entry in a backup with the server, or with another backup that takes its place. */
 export async function compareBucket(
   backup: ArchivedBucket,
-  server: ServerBucket,
+  server: ServerBucket | ArchivedBucket,
   { filter = '', limit }: { filter?: string; limit: number },
   context: TaskContext,
 ): Promise<BucketComparison> {
@@ -24,18 +25,18 @@ export async function compareBucket(
   const { table } = backup;
   const addedIds = new Set<string>();
   const isListed = new Uint8Array(table.ids.length);
-  for await (const { ids } of server.listIds(pattern)) {
+  for await (const { ids } of (server as BucketSource).listIds(pattern)) {
     for (const id of ids.filter(acceptsId)) {
       const index = table.indexOf(id);
       if (index === -1) addedIds.add(id);
       else isListed[index] = 1;
     }
   }
-  const seemsUntouched = filter === '' ? await findUntouchedKeys(backup, server) : undefined;
+  const seemsUntouched = filter === '' && 'info' in server ? await findUntouchedKeys(backup, server) : undefined;
   // Do not rely on the server's list of deleted sequences alone to show that a key still exists.
   const isUntouched = (id: string) => seemsUntouched?.(id) === true && isListed[table.indexOf(id)] === 1;
   const tally = new DifferenceTally(limit);
-  const advance = trackProgress(context, server.info.config.name, 'compare', backup.archive.size);
+  const advance = trackProgress(context, streamNameOf(backup.bucket), 'compare', backup.archive.size);
   const bytesPerEntry = backup.archive.size / (table.ids.filter(acceptsId).length + addedIds.size);
   const batch: { id: string; saved?: HashedRevision }[] = [];
   const compareBatch = async () => {

@@ -63,7 +63,13 @@ type BucketAction<Verification> =
       maxBytes?: number;
     }
   | { kind: 'listRevisions'; from: BucketServer | BucketArchive<Verification>; name: string }
-  | { kind: 'compareBucket'; from: BucketArchive<Verification>; server: BucketServer; filter?: string; limit: number }
+  | {
+      kind: 'compareBucket';
+      from: BucketArchive<Verification>;
+      to: BucketServer | BucketArchive<Verification>;
+      filter?: string;
+      limit: number;
+    }
   | {
       kind: 'planBucketMerge';
       from: BucketArchive<Verification>;

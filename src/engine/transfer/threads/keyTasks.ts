@@ -5,12 +5,15 @@ export type KeyTask = {
 } & (
   | { kind: 'generateKey' }
   | { kind: 'deriveRecipients'; identities: readonly string[] }
+  | { kind: 'encryptText'; text: string; recipients: readonly string[] }
   | { kind: 'proveKey'; identities: readonly string[]; recipients: readonly string[] }
 );
 
 export interface KeyResultsByKind {
   generateKey: { identity: string; recipient: string };
   deriveRecipients: string[];
+  /** The age file, in base64. */
+  encryptText: string;
   /** Whether one of the identities decrypted a sample that was encrypted to the recipients. */
   proveKey: boolean;
 }

@@ -73,15 +73,17 @@ export function createPruneBackupsCommand({
       if (rule === undefined) return;
       const planned = await withWaitingIndicator(t('Scanning backups'), setManager.plan({ ...scope, rule }));
       if (planned.length === 0) return notifier.info(t('There are no backup sets to prune.'));
-      const toRemove = planned.filter(({ action }) => action === 'remove');
+      const toRemove = planned.filter(({ action }) => action !== 'keep');
       const choices = buildSetChoices([...toRemove, ...planned.filter(({ action }) => action === 'keep')]);
       if (toRemove.length === 0)
         return void (await pickOne(title, t('Nothing to prune. Each backup is kept for the reason below.'), choices));
-      const question = t(
-        'The selected backups will be deleted ({0} of {1}). Deselect any that you want to keep.',
-        toRemove.length,
-        countOf(planned.length, 'backup'),
-      );
+      const counts = [toRemove.length, countOf(planned.length, 'backup')];
+      const question = toRemove.some(({ action }) => action === 'reduce')
+        ? t(
+            'The selected backups will be deleted or reduced ({0} of {1}). Deselect any that you want to keep.',
+            ...counts,
+          )
+        : t('The selected backups will be deleted ({0} of {1}). Deselect any that you want to keep.', ...counts);
       const directories = toRemove.map(({ directory }) => directory);
       const chosen = await pickMany(title, question, choices, directories);
       if (chosen === undefined) return;
@@ -166,7 +168,7 @@ function buildSetChoice(set: PrunedSet, subfolder: string, now: number): Choice<
   return {
     label: describeTime(time),
     description: joinWithDots(
-      isKept ? t('kept') : '',
+      isKept ? t('kept') : action === 'reduce' ? t('only reduced') : '',
       condition === 'damaged' ? t('damaged') : '',
       condition === 'incomplete' ? t('incomplete') : '',
       name,

@@ -49,7 +49,7 @@ export async function promptForRetentionRule(title: string): Promise<RetentionRu
   const customRuleStep: Step = {
     kind: 'text',
     prompt: t(
-      'Enter the number of most recent, daily, weekly and monthly backups to keep. Add "{0}" to keep the last backup of a deleted stream for only 30 days.',
+      'Enter the number of most recent, daily, weekly and monthly backups to keep. Add "{0}" to keep the last copy of a deleted stream or of lost messages for only 30 days.',
       `${keywordsByRuleField.keepDeletedDays} 30`,
     ),
     placeholder: examples.year,

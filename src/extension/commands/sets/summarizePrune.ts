@@ -7,10 +7,21 @@ import { t } from '../../ui/l10n';
 export function summarizePrune(result: PruneBackupsResult, chosen: readonly string[]): Summary | undefined {
   const assessment = assessPrune(result, new Set(chosen));
   const deletedCount = result.sets.filter(({ outcome = 'failed' }) => outcome !== 'failed').length;
+  const reducedCount = result.sets.filter(
+    ({ outcome = 'failed', reducedTo }) => outcome !== 'failed' && reducedTo,
+  ).length;
+  const keptCount = result.sets.length - deletedCount;
   const summary = summarizeJudgement(
     assessment,
     assessment.status === 'cancelled' && t('The prune was canceled.'),
-    t('Deleted {0} and kept {1}.', countOf(deletedCount, 'backup'), result.sets.length - deletedCount),
+    reducedCount === 0
+      ? t('Deleted {0} and kept {1}.', countOf(deletedCount, 'backup'), keptCount)
+      : t(
+          'Deleted {0}, reduced {1} and kept {2}.',
+          countOf(deletedCount - reducedCount, 'backup'),
+          reducedCount,
+          keptCount,
+        ),
   );
   return deletedCount > 0 || summary.needsAttention ? summary : undefined;
 }

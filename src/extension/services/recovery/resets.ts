@@ -1,7 +1,9 @@
 import type { CancellationToken } from 'vscode';
 import {
+  acceptPartialLosses,
   acceptReportedResets,
   findOpenResets,
+  listPartlyLostStreams,
   type AcceptResetResult,
   type RecoveryReport,
   type SavedStream,
@@ -17,6 +19,8 @@ import type { Recoveries } from './recoveries';
 interface UnacceptedResets {
   report: RecoveryReport;
   streams: SavedStream[];
+  /** Names of the streams that have only partial losses. */
+  partlyLost: ReadonlySet<string>;
 }
 
 /**
@@ -38,18 +42,31 @@ export class Resets {
   async find(context: string, token?: CancellationToken): Promise<UnacceptedResets> {
     this.sets.remote.reload();
     const report = await this.recoveries.assess(context, undefined, token);
-    return { report, streams: findOpenResets(report) };
+    const resets = findOpenResets(report);
+    const lost = new Set(resets.map(({ name }) => name));
+    const partial = listPartlyLostStreams((await this.sets.readCatalog(context)).catalog).filter(
+      ({ name }) => !lost.has(name),
+    );
+    return { report, streams: [...resets, ...partial], partlyLost: new Set(partial.map(({ name }) => name)) };
   }
 
   /**
    * Records that the user accepts the message loss of the named streams. Streams without an unaccepted reset are
    * ignored.
    */
-  async accept({ report, streams }: UnacceptedResets, names: readonly string[]): Promise<AcceptResetResult> {
+  async accept(
+    { report, streams, partlyLost }: UnacceptedResets,
+    names: readonly string[],
+  ): Promise<AcceptResetResult> {
     const requested = new Set(names);
     const accepted = streams.map(({ name }) => name).filter((name) => requested.has(name));
     const { catalog } = await this.sets.readCatalog(report.context);
-    await acceptReportedResets(catalog, report, accepted);
+    await acceptReportedResets(
+      catalog,
+      report,
+      accepted.filter((name) => !partlyLost.has(name)),
+    );
+    for (const name of accepted) if (partlyLost.has(name)) await acceptPartialLosses(catalog, name);
     this.sets.refresh();
     this.requests.request({ context: report.context });
     return { streams: accepted };

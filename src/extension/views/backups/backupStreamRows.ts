@@ -1,5 +1,7 @@
 import { ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import {
+  sumStoredBytes,
+  type Catalog,
   BackupError,
   isCompleteBackup,
   listSavedConsumers,
@@ -33,6 +35,13 @@ import { AddedFileRow, loadFileRows, ManifestRow } from './fileRows';
  */
 export async function loadStreamRows(sets: BackupSets, backup: ListedBackup, parent: Row): Promise<Row[]> {
   const { source, conditions, whole, changes } = await sets.open(backup.path);
+  // The rows do not wait for the catalog, because only their tooltips need it.
+  let catalog: Catalog | undefined;
+  if (source.manifest !== undefined)
+    sets.readCatalog(source.manifest.context).then(
+      (read) => (catalog = read.catalog),
+      () => undefined,
+    );
   const rowsWithData = await mapYielding(
     source.streams,
     (stream) =>
@@ -44,6 +53,7 @@ export async function loadStreamRows(sets: BackupSets, backup: ListedBackup, par
         conditions.get(streamLocationOf(stream)),
         changes,
         backup.drills?.failures.get(stream.name),
+        () => catalog?.histories.get(stream.name)?.points,
       ),
   );
   const rowsWithoutData = (source.manifest?.streams ?? [])
@@ -78,6 +88,7 @@ export class StreamWithDataRow extends Row {
     private readonly condition: Condition | undefined,
     private readonly changes: SetChanges | undefined,
     private readonly drillProblem: string | undefined,
+    private readonly listAllPoints: () => Parameters<typeof sumStoredBytes>[0] | undefined,
   ) {
     super(parent);
     // If two archives contain the same stream, the name is ambiguous, so the row identifies the archive by its
@@ -116,6 +127,7 @@ export class StreamWithDataRow extends Row {
     const { name, folder, manifestEntry, missingConsumers, archiveBytes } = this.content;
     const reason = this.condition?.reason ?? '';
     const damaged = this.state === 'damaged';
+    const points = this.listAllPoints();
     const lines = [
       [t('State'), damaged ? '' : reason],
       [t('Contents'), describeStreamCounts(this.content)],
@@ -129,6 +141,10 @@ export class StreamWithDataRow extends Row {
       [t('Consumers'), manifestEntry && String(manifestEntry.consumers)],
       [t('Consumers saved in the manifest'), missingConsumers.map((consumer) => consumer.name).join(', ')],
       [t('Archive'), formatBytes(archiveBytes)],
+      [
+        t('All its backups'),
+        points && t('{0} in {1}', formatBytes(sumStoredBytes(points)), countOf(points.length, 'set')),
+      ],
       [t('Folder'), folder],
     ] as const;
     const drillNote =

@@ -1,5 +1,5 @@
 import { isDamageCode, type PlainError } from '../../../errors';
-import type { CopyBackupResult, ExtraSetCopy } from '../../../results/runResults';
+import type { CopyBackupResult, CopySetsResult, ExtraSetCopy } from '../../../results/runResults';
 import { countOf, formatBytes, joinFirstNames } from '../../../util/text/format';
 import { createAssessment, toFindings, type Assessment, type Finding } from '../../run/assessment';
 import type { RunStatus } from '../../run/exitCodes';
@@ -46,4 +46,15 @@ function describeExtraSet({ source, streams, hasOpenLoss, isInTarget, copy, erro
   }
   const text = `${copy.wasAlreadyCopied ? 'The target already has' : 'Also copied'} ${copy.directory}, ${purpose}.`;
   return [...describeAncestors(copy), { severity: 'note', text }];
+}
+
+/** Assesses a copy of some streams, or of all sets. */
+export function assessCopiedSets({ directory, copied, existing, leftBehind }: CopySetsResult): Assessment {
+  const others = existing.length === 0 ? '' : `, which already had ${countOf(existing.length, 'other')}`;
+  const notes = leftBehind && [
+    `Not copied: ${[...leftBehind, 'the records of drills and jobs'].join(', ')}.`,
+    'To finish a move, switch the jobs to the new location. Then delete the old location and its copies, which are unchanged.',
+  ];
+  const summary = `Copied and verified ${countOf(copied.length, 'backup set')} in ${directory}${others}`;
+  return createAssessment('ok', summary, toFindings('note', notes ?? []));
 }

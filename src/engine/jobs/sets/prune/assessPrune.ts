@@ -15,24 +15,29 @@ export function assessPrune({ sets }: PruneBackupsResult, approved: ReadonlySet<
   const attempted = sets.filter(
     ({ outcome, error }) => outcome !== undefined && error?.code !== 'confirmationRequired',
   );
-  const findings = attempted.map(({ directory, error, lastBackupOf, why }): Finding =>
-    error === undefined
-      ? { severity: 'note', text: `Deleted ${directory}.${lastBackupOf === undefined ? '' : ` ${why}`}` }
-      : { severity: 'error', text: error.message },
-  );
+  const findings = attempted.map(({ directory, error, lastBackupOf, reducedTo, why }): Finding => {
+    if (error !== undefined) return { severity: 'error', text: error.message };
+    if (reducedTo !== undefined) return { severity: 'note', text: `Reduced ${directory} to ${basename(reducedTo)}.` };
+    return { severity: 'note', text: `Deleted ${directory}.${lastBackupOf === undefined ? '' : ` ${why}`}` };
+  });
   const skipped = sets.filter(({ directory, outcome }) => approved.has(directory) && outcome === undefined);
   for (const { directory, why, isHeldBack } of sets)
     if (isHeldBack)
       findings.push({ severity: approved.has(directory) ? 'warning' : 'note', text: `Kept ${directory}. ${why}` });
   const failedCount = attempted.filter(({ outcome }) => outcome === 'failed').length;
   const failure = failedCount === 0 ? '' : `Could not delete ${countOf(failedCount, 'backup set')}. `;
-  const summary = `${failure}Deleted ${attempted.length - failedCount} of ${countOf(sets.length, 'backup set')}.`;
-  if (skipped.some(({ action }) => action === 'remove'))
+  const reducedCount = attempted.filter(({ outcome, reducedTo }) => outcome !== 'failed' && reducedTo).length;
+  const summary = `${failure}Deleted ${attempted.length - failedCount - reducedCount}${formatReduced(reducedCount, 'reduced')} of ${countOf(sets.length, 'backup set')}.`;
+  if (skipped.some(({ action }) => action !== 'keep'))
     return createAssessment('cancelled', `The prune was canceled. ${summary}`, findings);
   for (const { directory, why, isHeldBack } of skipped)
     if (!isHeldBack)
       findings.push({ severity: 'warning', text: `Kept ${directory} after checking the newer backups. ${why}` });
   return createAssessment(failedCount === 0 ? 'ok' : 'incomplete', summary, findings);
+}
+
+function formatReduced(count: number, verb: string): string {
+  return count === 0 ? '' : ` and ${verb} ${count}`;
 }
 
 /** Returns the folder of each set, relative to the one that contains them all. It distinguishes a set from its copy. */
@@ -48,7 +53,7 @@ export function describePrunePlan(sets: readonly PrunedSet[]): string[] {
   const rows = sets.map(({ action, directory, bytes, condition, why }, index) => {
     const name = [subfolders[index], basename(directory)].filter(Boolean).join('/');
     return {
-      action: action === 'keep' ? 'keep  ' : 'delete',
+      action: { keep: 'keep  ', remove: 'delete', reduce: 'reduce' }[action],
       name: condition === 'damaged' || condition === 'incomplete' ? `${name} (${condition})` : name,
       size: formatBytes(bytes),
       why,
@@ -66,5 +71,6 @@ export function describePruneExtent(sets: readonly PrunedSet[]): string {
   const removed = sets.filter(({ action }) => action === 'remove');
   const size = formatBytes(removed.reduce((sum, { bytes }) => sum + bytes, 0));
   const count = `${removed.length} of ${countOf(sets.length, 'backup set')}`;
-  return removed.every(({ directory }) => traitsOf(directory).isOnDisk) ? `${count} (${size})` : count;
+  const hasSize = removed.length > 0 && removed.every(({ directory }) => traitsOf(directory).isOnDisk);
+  return `${count}${hasSize ? ` (${size})` : ''}${formatReduced(sets.filter(({ action }) => action === 'reduce').length, 'reduce')}`;
 }

@@ -4,10 +4,11 @@ import { locationOf } from '../../../backupSet/location/locationOf';
 import type { Manifest } from '../../../backupSet/manifest/manifest';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import { summarizeManifest, type SetSummary } from '../../../backupSet/manifest/summarizeManifest';
+import { listAcceptableLosses } from '../../../catalog/acceptResets';
 import type { Catalog } from '../../../catalog/catalog';
 import { CatalogReader } from '../../../catalog/catalogReader';
 import { ignoreUnreadable } from '../../../catalog/logs/catalogFolder';
-import { isSalvaged } from '../../../catalog/restorePoint';
+import { isSalvaged, type RestorePoint } from '../../../catalog/restorePoint';
 import { findPointsBeforeKeyChange } from '../../../catalog/retention/keyChanges';
 import { BackupError, toBackupError, toPlainError } from '../../../errors';
 import type { DeleteBackupResult, RemovedSet } from '../../../results/runResults';
@@ -26,8 +27,8 @@ export interface SetDeletionImpact {
   /** Streams for which this set is the only remaining verified backup among all known sets. */
   lastOf: string[];
   /**
-   * Streams that lost their messages in a reset that the user has neither restored nor accepted, and for which this set
-   * is the last good backup before that reset.
+   * Streams that have a loss of messages that the user has neither restored nor accepted, and for which this set
+   * is the last good backup before that loss.
    */
   beforeResetOf: string[];
   /**
@@ -187,7 +188,13 @@ function addLosses(sets: ReadonlyMap<string, SetDeletionImpact>, before: Catalog
       (remainingHistory?.latest ?? remainingHistory?.resets.find((reset) => reset.before)) !== undefined ||
       (remainingCopy !== undefined && (!isSalvaged(remainingCopy) || (last !== undefined && isSalvaged(last))));
     if (last !== undefined && !hasCopy) sets.get(last.set.directory)?.lastOf.push(stream);
-    for (const { before: point } of resets) sets.get(point?.set.directory ?? '')?.beforeResetOf.push(stream);
+    const hasTwin = (point: RestorePoint) =>
+      remainingHistory?.points.some((each) => each.time === point.time && after.isGood(each));
+    const partialLosses = listAcceptableLosses(before, stream).filter(
+      (loss) => !loss.isEstimate && !hasTwin(loss.before),
+    );
+    for (const set of new Set([...resets, ...partialLosses].map((loss) => loss.before?.set.directory ?? '')))
+      sets.get(set)?.beforeResetOf.push(stream);
     for (const { set } of findPointsBeforeKeyChange(before, history))
       sets.get(set.directory)?.beforeKeyChangeOf.push(stream);
   }

@@ -13,6 +13,7 @@ export class PruneLocks {
   private readonly releases: ReleaseLock[] = [];
   private readonly unlockedFolders = new Set<string>();
   private readonly readSets = new Set<string>();
+  private readonly setReleases: ReleaseLock[] = [];
   /** Whether another prune may have run since the plan was created. */
   mayOverlap = false;
 
@@ -38,7 +39,7 @@ export class PruneLocks {
 
   /** Protects a set that the prune relies on from deletion. Never throws. */
   async lockSet(set: string): Promise<void> {
-    this.releases.push(await locationOf(set).lockForReading(set));
+    this.setReleases.push(await locationOf(set).lockForReading(set));
     this.readSets.add(set);
   }
 
@@ -59,7 +60,14 @@ export class PruneLocks {
     return undefined;
   }
 
+  /** Releases the locks from {@link lockSet}, so that a further plan can remove those sets. */
+  async releaseSets(): Promise<void> {
+    this.readSets.clear();
+    for (const release of this.setReleases.splice(0).reverse()) await release();
+  }
+
   async release(): Promise<void> {
+    await this.releaseSets();
     for (const release of this.releases.splice(0).reverse()) await release();
   }
 }

@@ -9,6 +9,7 @@ import { removeDrillFailures } from '../../../catalog/logs/drillLog';
 import { appendToHistory, trimHistory } from '../../../catalog/logs/historyLog';
 import { type CatalogSet, type RestorePoint } from '../../../catalog/restorePoint';
 import { isLogNeeded } from '../../../catalog/retention/isLogNeeded';
+import { isCancelled } from '../../../errors';
 import type { PruneBackupsResult, PrunedSet } from '../../../results/runResults';
 import { traitsOf } from '../../../storage/address';
 import { throwIfAborted } from '../../../util/async/abort';
@@ -18,11 +19,13 @@ import {
   createPrunePlan,
   findCatalogSets,
   isPlanCurrent,
+  listPlannedSets,
   planPruningFromCatalogs,
   type PrunePlan,
   type PruneRequest,
 } from './planPruning';
 import { PruneLocks } from './pruneLocks';
+import { reduceSets } from './reduceSets';
 import { rehashRestorePoints } from './rehashRestorePoints';
 import { removePrunedSets, type RemovalOptions } from './removePrunedSets';
 import { ReplacementChecker, selectJustifyingPoints } from './replacementChecker';
@@ -32,7 +35,7 @@ const hashedNewestCount = 24;
 const maxConcurrentSets = 8;
 
 export interface PruneSetsRequest extends PruneRequest, RemovalOptions {
-  /** Returns whether the user confirmed the removal of a set. Default: true for every set. */
+  /** Returns whether the user confirmed the removal or reduction of a set. Default: true for every set. */
   isConfirmed?: (directory: string) => boolean;
   /** A plan from the same reader, if the caller has one. It may be out of date. */
   preview?: PrunePlan;
@@ -42,6 +45,8 @@ export interface PruneSetsRequest extends PruneRequest, RemovalOptions {
  * Removes the sets that a retention rule does not keep. First hashes the kept restore points that supersede those sets,
  * and keeps more sets if one of these restore points is damaged. Prunes of the same local folder run one after the
  * other, across all processes. {@link PruneLocks} describes the exception for a full disk.
+ *
+ * A set that only last copies need is reduced afterward, so that a slow or failing reduction never delays a removal.
  *
  * Prunes of a bucket can overlap. That is safe, because a set is only ever removed in favor of newer restore points,
  * and these are checked again before each batch of removals.
@@ -53,7 +58,7 @@ export async function pruneSets(request: PruneSetsRequest, ctx: OperationContext
   const { reader = new CatalogReader() } = request;
   const checker = new ReplacementChecker(reader.sets, ctx.signal);
   try {
-    return { sets: await prune({ ...request, reader, checker, locks }, ctx) };
+    return { sets: await pruneAndReduce({ ...request, reader, checker, locks }, ctx) };
   } finally {
     await locks.release();
   }
@@ -61,19 +66,61 @@ export async function pruneSets(request: PruneSetsRequest, ctx: OperationContext
 
 type PruneRun = PruneSetsRequest & { reader: CatalogReader; checker: ReplacementChecker; locks: PruneLocks };
 
-async function prune(request: PruneRun, ctx: OperationContext): Promise<PrunedSet[]> {
+async function pruneAndReduce(request: PruneRun, ctx: OperationContext): Promise<PrunedSet[]> {
   const { isConfirmed = () => true, preview = await createPrunePlan(request, ctx.signal) } = request;
-  const candidates = preview.sets.filter(({ action, directory }) => action === 'remove' && isConfirmed(directory));
+  const planned = listPlannedSets(preview);
+  const candidates = planned.filter(({ action, directory }) => action !== 'keep' && isConfirmed(directory));
   const folders = [...new Set(candidates.map(({ directory }) => dirname(directory)))].sort();
-  if (folders.length === 0) return preview.sets;
+  if (folders.length === 0) return planned;
   for (const folder of folders) {
     const onWait = () => ctx.emit({ kind: 'message', level: 'info', text: `Waiting for another prune of ${folder}.` });
     await request.locks.lockFolder(folder, { signal: ctx.signal, onWait });
   }
-  const shouldRemove = ({ action, directory }: PrunedSet) =>
-    action === 'remove' && isConfirmed(directory) && folders.includes(dirname(directory));
+  const isSelected = (directory: string) => isConfirmed(directory) && folders.includes(dirname(directory));
+  const { plan, sets } = await prune(request, preview, isSelected, ctx);
+  const outcomes = new Map(listPlannedSets({ ...plan, sets }).map((set) => [set.directory, set]));
+  const parts = plan.reductions.parts.filter(([{ directory }]) => isSelected(directory));
+  if (parts.length === 0 || ctx.signal.aborted) return [...outcomes.values()];
+  const reduced = await reduceSets(parts, ctx);
+  const pending = new Set([...parts.map(([set]) => set), ...plan.reductions.freed].map(({ directory }) => directory));
+  await request.locks.releaseSets();
+  const isPending = (directory: string) => pending.has(directory) && isSelected(directory);
+  const second = await prune(request, undefined, isPending, ctx).catch(skipIfCanceled);
+  const current = new Map(second?.sets.map((set) => [set.directory, set]));
+  for (const directory of pending) {
+    const set = outcomes.get(directory)!;
+    const reduction = reduced.get(directory);
+    // A set that the second plan lacks was deleted by a concurrent prune.
+    const { action, why, outcome, error } = current.get(directory) ?? {
+      ...set,
+      ...(second && { outcome: 'deleted' as const }),
+    };
+    const written = reduction && 'reducedTo' in reduction && reduction;
+    const reason = reduction && 'problem' in reduction ? reduction.problem : why;
+    outcomes.set(
+      directory,
+      action === 'keep' && isSelected(directory)
+        ? { ...set, ...written, action, why: reason, isHeldBack: true }
+        : { ...set, ...written, ...(outcome && { outcome }), ...(error && { error }) },
+    );
+  }
+  return [...outcomes.values()];
+}
+
+function skipIfCanceled(error: unknown): undefined {
+  if (!isCancelled(error)) throw error;
+}
+
+/** Removes the selected sets that the rule does not keep. Returns the plan that it has used, and its sets with their outcomes. */
+async function prune(
+  request: PruneRun,
+  preview: PrunePlan | undefined,
+  isSelected: (directory: string) => boolean,
+  ctx: OperationContext,
+): Promise<{ plan: PrunePlan; sets: PrunedSet[] }> {
+  const shouldRemove = ({ action, directory }: PrunedSet) => action === 'remove' && isSelected(directory);
   // The folders may have changed since the preview, or while this prune waited for a lock.
-  const isCurrent = await isPlanCurrent(preview, request, ctx.signal);
+  const isCurrent = preview !== undefined && (await isPlanCurrent(preview, request, ctx.signal));
   const current = isCurrent ? preview : await createPrunePlan(request, ctx.signal);
   const plan = await planWithVerifiedPoints(current, request, shouldRemove, ctx);
   throwIfAborted(ctx.signal, 'The prune');
@@ -82,7 +129,7 @@ async function prune(request: PruneRun, ctx: OperationContext): Promise<PrunedSe
   for (const catalog of plan.catalogs) await cleanUpAfterPrune(catalog, removed, request.reader);
   for (const set of removed) request.reader.sets.forget(set);
   await request.reader.sets.indexes.updateAll(ctx.signal, true);
-  return sets;
+  return { plan, sets };
 }
 
 /**

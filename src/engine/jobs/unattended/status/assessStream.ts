@@ -8,7 +8,7 @@ import { selectPartialLoss, supersededReason } from '../../../catalog/judgement/
 import { selectReset, type Reset, type StreamHistory } from '../../../catalog/judgement/streamHistory';
 import { adviseOnRepairedQueue } from '../../../catalog/queries/adviseOnRepairedQueue';
 import { describeServerChange } from '../../../catalog/queries/describeServerChange';
-import type { RestorePoint } from '../../../catalog/restorePoint';
+import { sumStoredBytes, type RestorePoint } from '../../../catalog/restorePoint';
 import type { StreamMismatch } from '../../../results/recoveryResults';
 import { countOf, formatAge } from '../../../util/text/format';
 import type { ProblemKind, StreamBackupState, StreamFindings, StreamStatus } from './backupStatus';
@@ -60,6 +60,7 @@ export function assessStream(
     name,
     ...(latest && { directory: latest.set.directory, takenAt: latest.takenAt }),
     ...(latest?.sample && { messages: latest.sample.messages }),
+    storedBytes: sumStoredBytes(points),
     hasOpenReset: resets.length > 0,
     ...(mismatch && { mismatch }),
     ...(partialLoss && { hasPartialLoss: true as const }),

@@ -16,6 +16,8 @@ export interface StreamStatus {
   takenAt?: string;
   /** Number of messages in that restore point. Absent if it has only the configuration. */
   messages?: number;
+  /** Size of the stream's archives in all sets of the location. */
+  storedBytes: number;
   hasOpenReset: boolean;
   /** Present if the open loss looks like a backup of another server or stream. */
   mismatch?: StreamMismatch;

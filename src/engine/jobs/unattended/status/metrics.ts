@@ -31,6 +31,7 @@ const gauges = {
   status_exit_code: 'Exit code of the last status check.',
   oldest_stream_timestamp_seconds: "Oldest of the streams' latest good backups, or 0 if a stream has none.",
   open_resets: 'Streams with a loss of messages that was neither restored nor accepted.',
+  stream_stored_bytes: "Size of a stream's archives in all sets.",
   last_drill_success_timestamp_seconds: 'End of the last drill that passed, or 0 if there was none.',
   last_drill_timestamp_seconds: 'End of the last drill.',
   last_drill_exit_code: 'Exit code of the last drill.',
@@ -129,6 +130,11 @@ function buildStatusSamples({ context, status, result }: CheckedName): Sample[] 
     ...jobs.flatMap((job) => buildJobSamples(context, job)),
     { gauge: 'oldest_stream_timestamp_seconds', labels, value: oldest / 1000 },
     { gauge: 'open_resets', labels, value: streams.filter(({ hasOpenReset }) => hasOpenReset).length },
+    ...streams.map(({ name: stream, storedBytes: value }): Sample => ({
+      gauge: 'stream_stored_bytes',
+      labels: { ...labels, stream },
+      value,
+    })),
     ...buildDrillSamples(result),
   ];
 }

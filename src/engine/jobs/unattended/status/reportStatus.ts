@@ -71,6 +71,11 @@ export function reportStatus(status: BackupStatus, selection: StreamSelection = 
     ...listMismatchSteps(status),
     ...listLossSteps(status, selection),
     ...listPartialLossSteps(partlyLost),
+    ...partlyLost.slice(0, 1).map((stream): NextStep => ({
+      kind: 'acceptLoss',
+      streams: [stream],
+      goal: `accept the removal of the messages of ${stream} instead`,
+    })),
   ];
   const [worst] = findings;
   if (worst !== undefined) {
