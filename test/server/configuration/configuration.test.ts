@@ -143,7 +143,8 @@ eachServerTiered('configuration backup and restore', (server) => {
       ['ORDERS', 'notABackup'],
     ]);
     assert.equal(dirname(replaced), undoFolderOf(temp(), 'test'));
-    assert.deepEqual(readFolderFiles(replaced), { 'stream_ORDERS.json': edited });
+    const { 'changes.record': _, ...copies } = readFolderFiles(replaced);
+    assert.deepEqual(copies, { 'stream_ORDERS.json': edited });
     assert.equal(readFileSync(file('stream_EVENTS.json'), 'utf8'), otherStreamJson);
   });
 

@@ -67,15 +67,13 @@ eachServer(
         ['REFUSED', 'refused', 'server'],
         ['TAKEN', 'create', 'server'],
       ]);
-      const [rejected] = planned.items;
-      assert.match(
-        rejected?.change.error?.message ?? '',
-        /^nats-server 2\.\d+\.\d+ rejects stream REFUSED: .+\(\d+\)\. Correct its configuration\.$/,
-      );
+      const [{ field, reason = '' } = {}] = planned.items[0]?.change.changes ?? [];
+      assert.equal(field, 'republish');
+      assert.match(reason, /^nats-server 2\.\d+\.\d+: .+\(10052\)\.$/);
       assert.deepEqual(await withManager((manager) => manager.streams.names().next()), ['ORDERS']);
     });
 
-    it("attributes a rejection to the offending field and quotes the server's error", async () => {
+    it("attributes a rejection to the offending field and names the server's code", async () => {
       const planned = await plan({
         'stream_ORDERS.json': { ...orders, description: 'new', duplicate_window: 120 * minute, max_msgs: 10 },
       });
@@ -85,7 +83,7 @@ eachServer(
         'duplicate_window refused',
       ]);
       const [, , { reason = '' } = {}] = planned.items[0]?.change.changes ?? [];
-      assert.match(reason, /^nats-server 2\.\d+\.\d+: duplicates window can not be larger then max age \(10052\)\.$/);
+      assert.match(reason, /^duplicate_window \(2 h\) must not exceed max_age \(10052\)\./);
       assert.equal(planned.items[0]?.change.error, undefined);
     });
 

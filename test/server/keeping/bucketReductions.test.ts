@@ -33,12 +33,16 @@ describe('the reduction of a chain in a bucket', () => {
   /** Asserts that the last copy can be read with its whole chain, and returns the streams of each set. */
   async function assertLastCopy(): Promise<number[]> {
     assert.equal((await intactSets(location)).at(-1), original.at(-1));
-    const { result } = JSON.parse((await run(location, ['verify', '--stream', 'OLD'], { isLogged: true })).out) as {
-      result: { whole: boolean };
-    };
     const { sets, restorePoints = [] } = await succeed<BackupListing>(location, ['list', '--stream', '*']);
-    const copies = restorePoints.filter(({ stream, condition }) => stream === 'OLD' && condition === 'good');
-    assert.ok(result.whole && copies.some(({ contents }) => contents?.messages === 51), JSON.stringify(restorePoints));
+    const copy = restorePoints.find(
+      ({ stream, condition, contents }) => stream === 'OLD' && condition === 'good' && contents?.messages === 51,
+    );
+    await succeed(location, [
+      'verify',
+      copy?.directory ?? assert.fail(JSON.stringify(restorePoints)),
+      '--stream',
+      'OLD',
+    ]);
     return sets.map(({ directory }) => restorePoints.filter((point) => point.directory === directory).length).sort();
   }
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { BackupListing } from '../../../src/engine';
+import { isReducedSet } from '../../../src/engine/backupSet/layout/layout';
 import { useKeepingSite } from '../../support/cli/useKeepingSite';
 import { otherTestKey, testKey } from '../../support/encryption/testKeys';
 import { readPage } from '../../support/manual';
@@ -54,7 +55,7 @@ describe('a year of an encrypted, incremental job to a bucket, managed as the ma
     async function passNights(...daysAgo: number[]): Promise<void> {
       for (const day of daysAgo) {
         site.travelTo(day);
-        for (const subject of ['orders.c8.new', 'logs.a']) await site.publish(subject, 2);
+        for (const subject of ['orders.c8.new', 'logs.a']) await site.publish(subject, 30);
         const set = await site.backUp(0, '--incremental', '--recipient', testKey.recipient);
         const { messages } = await readStream(site.url(), 'ORDERS');
         expected.set(
@@ -87,7 +88,7 @@ describe('a year of an encrypted, incremental job to a bucket, managed as the ma
       restorePoints.map(({ stream, directory, condition }) => `${stream} ${basename(directory)} ${condition}`);
     const moved = await site.list('--stream', '*');
     assert.deepEqual([describe(moved), moved.erasures], [describe(kept), undefined]);
-    assert.ok(moved.sets.length < expected.size);
+    assert.ok(moved.sets.length < expected.size && moved.sets.some(({ directory }) => isReducedSet(directory)));
     for (const { stream, directory } of moved.restorePoints ?? []) {
       await site.run(1, 'messages', directory, stream, '--identity', 'old.key');
       if (stream === 'LOGS') continue;

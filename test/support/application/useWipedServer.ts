@@ -40,7 +40,7 @@ export function useWipedServer(options: () => NatsServerOptions) {
     async followRepair(): Promise<{ codes: (number | null)[]; output: string }> {
       const first = await runApproved(['repair', ...target()]);
       const runs = [first];
-      for (let last = first; last.code !== 0 && runs.length < 3; ) {
+      for (let last = first; last.code !== 0 && runs.length < 3;) {
         const printed = /^\s*jetstream-backup (.*)$/m.exec(last.output)?.[1];
         if (printed === undefined) break;
         runs.push((last = await runApproved(splitWords(printed))));

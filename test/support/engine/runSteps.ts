@@ -58,7 +58,12 @@ async function runStepCommand(
     case 'restoreStream': {
       const { source, streams } = command.options;
       const request = {
-        ...restoreRequest(settings, source, { streams, existing: 'replace', confirmedDeletions: streams, assumeLost: streams }),
+        ...restoreRequest(settings, source, {
+          streams,
+          existing: 'replace',
+          confirmedDeletions: streams,
+          assumeLost: streams,
+        }),
         ...buildTarget(folder),
       };
       const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;

@@ -77,13 +77,18 @@ export function createPruneBackupsCommand({
       const choices = buildSetChoices([...toRemove, ...planned.filter(({ action }) => action === 'keep')]);
       if (toRemove.length === 0)
         return void (await pickOne(title, t('Nothing to prune. Each backup is kept for the reason below.'), choices));
-      const counts = [toRemove.length, countOf(planned.length, 'backup')];
+      const total = countOf(planned.length, 'backup');
       const question = toRemove.some(({ action }) => action === 'reduce')
         ? t(
             'The selected backups will be deleted or reduced ({0} of {1}). Deselect any that you want to keep.',
-            ...counts,
+            toRemove.length,
+            total,
           )
-        : t('The selected backups will be deleted ({0} of {1}). Deselect any that you want to keep.', ...counts);
+        : t(
+            'The selected backups will be deleted ({0} of {1}). Deselect any that you want to keep.',
+            toRemove.length,
+            total,
+          );
       const directories = toRemove.map(({ directory }) => directory);
       const chosen = await pickMany(title, question, choices, directories);
       if (chosen === undefined) return;

@@ -55,7 +55,13 @@ eachServerTiered('a configuration backup with removeGone: true @quick', (server)
     await deleteStream(server().url, 'A');
     const { removed, gone, failed, replaced } = await backUp();
     assert.deepEqual([removed, gone, failed], [['stream_A.json', 'stream_A_consumer_C.json'], [], []]);
-    assert.deepEqual([listFiles(), listFiles(replaced)], [['stream_B.json', 'stream_KEPT.json'], removed]);
+    assert.deepEqual(
+      [listFiles(), listFiles(replaced)],
+      [
+        ['stream_B.json', 'stream_KEPT.json'],
+        ['changes.record', ...removed],
+      ],
+    );
   });
 
   it('removes the file of a deleted consumer', async () => {

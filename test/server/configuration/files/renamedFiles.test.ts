@@ -155,7 +155,10 @@ eachServer('renamed and moved configuration files', (server) => {
     move(streamFile, 'orders.json');
     await withManager((manager) => manager.consumers.delete('ORDERS', 'NEW'));
     const { removed, replaced = '' } = await backUp({ removeGone: true });
-    assert.deepEqual([removed, readdirSync(replaced).sort()], [[consumerFile], ['orders.json', consumerFile]]);
+    assert.deepEqual(
+      [removed, readdirSync(replaced).sort()],
+      [[consumerFile], ['changes.record', 'orders.json', consumerFile]],
+    );
   });
 
   for (const [fault, file, from, to] of [

@@ -95,14 +95,14 @@ for (const version of [newestV1Version, newestVersion]) {
       });
     }
 
-    it('deletes a stream first if its successor needs its subjects, and prints the restore of a copy', async () => {
+    it('deletes a stream first if its successor needs its subjects, and prints the restore into it', async () => {
       await setUp();
       remove('old.json', 'orders.json');
       write({ 'sales.json': { ...orders, name: 'SALES' } });
       const output = await retire(0, 'ORDERS');
       assert.deepEqual(await listStreams(), ['OTHER', 'SALES']);
-      await runPrintedCommands(output);
-      assert.equal(await count('ORDERS_restored'), 20);
+      await tool.runInShell(`${findPrintedCommand(output)} --yes`);
+      assert.equal(await count('SALES'), 20);
     });
   });
 }
