@@ -1,5 +1,6 @@
 import type { NextStep } from '../engine';
-import { commandTable, fileSelection, placement, recipients } from './commandTable';
+import { fileSelection, placement, recipients } from './commandSpec';
+import { commandTable } from './commandTable';
 import type { FlagName, FlagValues } from './flags';
 import { formatFlag, namesOf, repeatFlags } from './formatFlags';
 import type { Invocation } from './readArguments';

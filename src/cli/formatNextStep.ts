@@ -1,7 +1,8 @@
 import { basename } from 'node:path';
 import { collectSteps, findEntryDeletion, type NextStep } from '../engine';
 import { asOfTimeOf, countOf, joinNames, ShellCommand } from '../engine/helpers';
-import { commandTable, fileSelection, placement, recipients } from './commandTable';
+import { fileSelection, placement, recipients } from './commandSpec';
+import { commandTable } from './commandTable';
 import { formatApplyFlags, keepKeys, repeatCommand, repeatWithoutBackup } from './formatApplyFlags';
 import { formatFlag, repeatFlags } from './formatFlags';
 import { formatNatsCommand, type NatsCommand } from './formatNatsCommand';

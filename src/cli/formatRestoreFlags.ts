@@ -1,5 +1,5 @@
 import type { NextStep, RestoreStep, RunOptions } from '../engine';
-import { placement } from './commandTable';
+import { placement } from './commandSpec';
 import { formatFlag, repeatFlags } from './formatFlags';
 import type { Invocation } from './readArguments';
 

@@ -1,6 +1,7 @@
 import { findCommandNeeds, identifySource, type CommandNeeds, type IdentifiedSource } from '../engine';
 import { connectionPlaceholder, ShellCommand, type ShellWord } from '../engine/helpers';
-import { commandTable, recipients, type CommandSpec } from './commandTable';
+import { recipients, type CommandSpec } from './commandSpec';
+import { commandTable } from './commandTable';
 import { findContext } from './findContext';
 import { connectionFlags, flagVariables, storageFlags } from './flags';
 import { formatFlag, hideSecrets, namesOf, repeatFlags } from './formatFlags';

@@ -11,7 +11,8 @@ import {
   type ContextFile,
 } from '../engine';
 import { joinNames, quoteInSentence } from '../engine/helpers';
-import { commandTable, type CommandSpec } from './commandTable';
+import type { CommandSpec } from './commandSpec';
+import { commandTable } from './commandTable';
 import { describeFieldProblem, findIgnoredCredentials, mergeConnectionFields } from './connectionFields';
 import { findContext, parseContextReference, readContext, type ContextReference } from './findContext';
 import { printLog, warnOfResult } from './output';

@@ -1,4 +1,5 @@
-import { commandTable, isCommand, listAcceptedFlags, type CommandSpec } from '../commandTable';
+import type { CommandSpec } from '../commandSpec';
+import { commandTable, isCommand, listAcceptedFlags } from '../commandTable';
 import { flags, type Flag } from '../flags';
 import { helpTopics } from './helpTopics';
 

@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util';
-import { commandTable, isCommand, type CommandMode, type CommandName, type CommandSpec } from '../commandTable';
+import type { CommandMode, CommandSpec } from '../commandSpec';
+import { commandTable, isCommand, type CommandName } from '../commandTable';
 import { flags, type Flag, type FlagName } from '../flags';
 import { readVersion } from '../installation';
 import { wrapText } from '../wrapText';

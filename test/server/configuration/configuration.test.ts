@@ -143,8 +143,10 @@ eachServerTiered('configuration backup and restore', (server) => {
       ['ORDERS', 'notABackup'],
     ]);
     assert.equal(dirname(replaced), undoFolderOf(temp(), 'test'));
-    const { 'changes.record': _, ...copies } = readFolderFiles(replaced);
-    assert.deepEqual(copies, { 'stream_ORDERS.json': edited });
+    assert.deepEqual(
+      Object.entries(readFolderFiles(replaced)).filter(([name]) => name !== 'changes.record'),
+      [['stream_ORDERS.json', edited]],
+    );
     assert.equal(readFileSync(file('stream_EVENTS.json'), 'utf8'), otherStreamJson);
   });
 

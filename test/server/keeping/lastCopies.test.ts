@@ -140,7 +140,8 @@ describe('a prune of sets that only a last copy needs', () => {
   });
 
   it('prints only what it deletes if it runs unattended @quick', async () => {
-    const [first] = [await site.backUp(), await site.backUp(), await site.backUp()];
+    const first = await site.backUp();
+    for (let count = 0; count < 2; count++) await site.backUp();
     const printed = await site.print(0, 'prune', '--keep-last', '2', '--yes');
     assert.deepEqual([...new Set(printed.match(/\d{4}-\S+Z(-\d)?/g))], [basename(first)]);
     const { result } = await site.runWithJson<PruneBackupsResult>(0, ...prune);

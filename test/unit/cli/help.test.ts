@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { checkMode, readArguments } from '../../../src/cli/readArguments';
-import { commandTable, type CommandSpec } from '../../../src/cli/commandTable';
+import type { CommandSpec } from '../../../src/cli/commandSpec';
+import { commandTable } from '../../../src/cli/commandTable';
 import { flags } from '../../../src/cli/flags';
 import { findRequestedText } from '../../../src/cli/usage/help';
 import { ProgressDisplay } from '../../../src/cli/progressDisplay';

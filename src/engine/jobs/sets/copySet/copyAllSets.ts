@@ -20,7 +20,7 @@ import type { OperationContext } from '../../run/operationContext';
 import { removeLeftovers } from '../removeLeftovers';
 import { verifyBackup } from '../verify/verify';
 import { assertCopyTarget, copyCatalogRecords, copySet } from './copySet';
-import { deriveSet } from './deriveSet';
+import { deriveSet } from '../derive/deriveSet';
 import { StreamRewriter } from './streamRewriter';
 
 export interface CopyAllSetsRequest {

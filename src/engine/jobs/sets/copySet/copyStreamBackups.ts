@@ -14,7 +14,7 @@ import { isStreamSelected, type StreamSelection } from '../../../util/streamSele
 import type { OperationContext } from '../../run/operationContext';
 import { removeLeftovers } from '../removeLeftovers';
 import { assertCopyTarget, copyCatalogRecords, readCopySource } from './copySet';
-import { groupWithAncestors, writeReducedSet } from './deriveSet';
+import { groupWithAncestors, writeReducedSet } from '../derive/deriveSet';
 
 export interface CopyStreamBackupsRequest extends StreamSelection {
   streams: readonly string[];

@@ -12,7 +12,7 @@ import type { ResealTask } from '../../../transfer/threads/transferTasks';
 import type { OperationContext } from '../../run/operationContext';
 import { openBackup } from '../../source/openBackup';
 import { buildVerifyTask } from '../verify/archiveStatistics';
-import { copyDataFiles, type DerivedStream } from './deriveSet';
+import { copyDataFiles, type DerivedStream } from '../derive/deriveSet';
 
 /** The copy of the restore point that an increment continues. */
 type CopiedParent = ChainPoint & { manifest: Manifest };
