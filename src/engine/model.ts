@@ -551,4 +551,6 @@ export interface ErasedCounts {
   messages: number;
   /** Those that only the last omission has removed. `values` excludes delete markers. */
   last: { messages: number; values: number };
+  /** The subjects of the last omission that match any message, even one that an earlier omission removes. */
+  matchedSubjects: string[];
 }

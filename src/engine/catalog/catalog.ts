@@ -67,7 +67,7 @@ export class Catalog {
     const { sets, log, now } = input;
     const pastSets = sets.filter((set) => !isFuture(set, now));
     const evidence = await Evidence.collect(pastSets, log, now + clockSkewMs);
-    const catalog = new Catalog(input, await Chains.build(sets), evidence);
+    const catalog = new Catalog(input, await Chains.build(sets, input.damaged), evidence);
     const replays = await mapYielding(evidence.points.keys(), (stream) => catalog.replay(stream));
     // Only a backup can prove a deletion. A copy of the location may lack the record that the witness was restored.
     for (const ending of explainEndings(replays, []).expected) catalog.expectedEndings.add(keyOf(ending));

@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { isReducedSet } from '../backupSet/layout/layout';
 import { parentKeyOf, selectParentFolders } from '../backupSet/read/ancestorFinder';
 import { addToGroups } from '../util/addToGroups';
 import { EventLoopYielder } from '../util/async/eventLoopYielder';
@@ -8,8 +9,8 @@ import type { CatalogSet, RestorePoint } from './restorePoint';
 export class Chains {
   private constructor(private readonly parents: ReadonlyMap<RestorePoint, RestorePoint>) {}
 
-  /** Finds each increment's parent in the same way as a restore does. */
-  static async build(sets: readonly CatalogSet[]): Promise<Chains> {
+  /** Finds each increment's parent as a restore does, but prefers an intact reduced set, so that its original can be deleted. */
+  static async build(sets: readonly CatalogSet[], damaged: Pick<ReadonlySet<RestorePoint>, 'has'>): Promise<Chains> {
     const parents = new Map<RestorePoint, RestorePoint>();
     const yielder = new EventLoopYielder();
     const chainSets = sets.filter(({ chainDepth }) => chainDepth !== undefined);
@@ -23,7 +24,7 @@ export class Chains {
       for (const { points } of siblings) {
         await yielder.yieldIfDue();
         for (const point of points) {
-          const parent = findParent(point, byKey);
+          const parent = findParent(point, byKey, damaged);
           if (parent !== undefined) parents.set(point, parent);
         }
       }
@@ -65,12 +66,17 @@ export class Chains {
   }
 }
 
-function findParent({ stream, parent }: RestorePoint, byKey: Map<string, RestorePoint[]>): RestorePoint | undefined {
+function findParent(
+  { stream, parent }: RestorePoint,
+  byKey: Map<string, RestorePoint[]>,
+  damaged: Pick<ReadonlySet<RestorePoint>, 'has'>,
+): RestorePoint | undefined {
   const candidates = parent && byKey.get(parentKeyOf(stream, parent));
   if (parent === undefined || candidates === undefined) return undefined;
-  const [folder] = selectParentFolders(
-    candidates.map(({ set }) => set.directory),
-    parent,
+  const folders = candidates.map(({ set }) => set.directory);
+  const reduced = candidates.flatMap((each) =>
+    isReducedSet(each.set.directory) && !damaged.has(each) ? each.set.directory : [],
   );
+  const folder = reduced.sort()[0] ?? selectParentFolders(folders, parent)[0];
   return candidates.find(({ set }) => set.directory === folder);
 }

@@ -515,6 +515,8 @@ export interface CopySetsResult {
   existing: string[];
   /** For a copy of all sets, the folders of the source that have other data and were not copied. */
   leftBehind?: string[];
+  /** The public keys of all copies, if they were encrypted again. */
+  recipients?: string[];
 }
 
 /** Decision of the retention rule for one backup set. */

@@ -1,6 +1,6 @@
 import type { MessageTest } from '../archive/messages/messageFilter';
 import { sequenceOf, type MessageBatches } from '../archive/messages/messageSource';
-import { createOmissionTest, isDeletionMarker } from '../archive/messages/omitSubjects';
+import { createOmissionTest, createSubjectTest, isDeletionMarker } from '../archive/messages/omitSubjects';
 import { decryptSmallFile } from '../encryption/fileKeys';
 import { damagedErasureError, isDamageCode, toBackupError } from '../errors';
 import type { ErasedCounts, Omission, OmittedSubject } from '../model';
@@ -20,7 +20,8 @@ export async function createEraser(
   const createTest = (lists: OmittedSubject[][]) => createOmissionTest(stream, lists.flat(), read);
   const isOmittedEarlier = await createTest(subjects.slice(0, -1));
   const isOmittedLast = await createTest(subjects.slice(-1));
-  const erased = { messages: 0, last: { messages: 0, values: 0 } };
+  const erased: ErasedCounts = { messages: 0, last: { messages: 0, values: 0 }, matchedSubjects: [] };
+  const unmatched = new Map(subjects.at(-1)?.map((each) => [each.subject, createSubjectTest(each)]));
   let countedSeq = 0;
   const keeps: MessageTest = (message) => {
     const isEarlier = isOmittedEarlier(message);
@@ -29,6 +30,8 @@ export async function createEraser(
     if (sequenceOf(message) <= countedSeq) return false;
     countedSeq = sequenceOf(message);
     erased.messages++;
+    for (const [subject, matches] of unmatched)
+      if (matches(message) && unmatched.delete(subject)) erased.matchedSubjects.push(subject);
     if (!isEarlier) erased.last.messages++;
     if (!isEarlier && !isDeletionMarker(stream, message)) erased.last.values++;
     return false;
@@ -36,7 +39,8 @@ export async function createEraser(
   return { keeps, erased };
 }
 
-async function readSubjects(omission: Omission): Promise<OmittedSubject[]> {
+/** @throws BackupError `keyRequired`, `fileAccess` */
+export async function readSubjects(omission: Omission): Promise<OmittedSubject[]> {
   if ('subjects' in omission) return omission.subjects;
   const text = await decryptSmallFile(`Erasure ${omission.id}`, Buffer.from(omission.encrypted, 'base64')).catch(
     (cause: unknown) => {

@@ -59,6 +59,7 @@ function readSections(page: string): { heading: string; examples: Example[] }[] 
 function maskMeasurements(output: string): string {
   return output
     .replaceAll(/\d{4}-\d\d-\d\dT[\d:.-]+Z(-\d+)?/g, '<time>')
+    .replaceAll(/age1\w+/g, '<key>')
     .replaceAll(/(?<=erasure )[\da-f]{8}/g, '<id>')
     .replaceAll(/\d\d:\d\d UTC/g, '<time>')
     .replaceAll(/\([^()]* ago\)/g, '<age>')

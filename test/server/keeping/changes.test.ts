@@ -74,6 +74,7 @@ describe('what the backups of a location hold', () => {
     const keys = ['early', 'bad', 'gone', 'fixed', 'added'];
     const values = await withBucket((kv) => Promise.all(keys.map(async (key) => (await kv.get(key))?.string())));
     assert.deepEqual(values, ['wanted', 'good', 'good', 'wanted', 'bad']);
+    assert.match(await site.print(0, ...restore, '--changed-until', until), /No selected key[^]*Nothing was changed/);
     assert.match(await site.print(2, ...restore, '--changed-until', '2020-01-01T00:00:00Z'), /must not be before/);
   });
 });

@@ -22,7 +22,7 @@ describe('a copy of one stream', () => {
 
   it('has only that stream and its chain, and adds only what is new @quick', async () => {
     await site.run(0, ...hold);
-    assert.match(await site.print(0, ...hold), /0 backup sets.*already had 2/);
+    assert.match(await site.print(0, ...hold), /already has the 2 backup sets/);
     await site.publish('invoices.a');
     await site.backUp(0, '--incremental');
     await site.run(0, ...hold);
@@ -109,7 +109,7 @@ for (const version of natsServerVersions.slice(1))
       await site.run(0, 'forget', '--stream', 'PAY', '--subject', 'pay.c7', '--yes', '--confirm', 'PAY');
       await site.run(0, 'copy', '--all', 'new');
       for (const set of site.listSets('new').slice(2)) rmSync(set, { recursive: true });
-      assert.match(await site.print(0, 'copy', '--all', 'new'), /3 backup sets.*already had 2/);
+      assert.match(await site.print(0, 'copy', '--all', 'new'), /3 backup sets \(2 already there\)/);
 
       assert.deepEqual(await readAll('new'), await readAll('backups'));
       const hasBytes = (location: string) => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { useKeepingSite } from '../../support/cli/useKeepingSite';
 import { testKey } from '../../support/encryption/testKeys';
@@ -57,7 +57,7 @@ for (const version of natsServerVersions)
         assert.doesNotMatch((await site.run(0, 'messages', set, 'PAY')).out, /pay\.c7/);
         await site.run(0, 'verify', set);
       }
-      await site.run(0, 'drill', increment, '--server-binary', await natsServerPath(version));
+      await site.run(0, 'drill', increment, '--server-binary', natsServerPath(version));
       await site.run(0, 'copy', base, 'plain', '--full');
       await site.delete('PAY');
       const archive = join(site.listSets('plain')[0]!, 'data', 'PAY');
@@ -67,8 +67,11 @@ for (const version of natsServerVersions)
       assert.deepEqual(await site.count('PAY'), { 'pay.c8.a': 20 });
     });
 
-    it('keep the erasure in a copy', async () => {
-      await site.run(0, 'copy', increment, 'offsite');
+    it('keep the erasure in a copy, and behind a symbolic link', async () => {
+      symlinkSync(increment, site.folder('link'));
+      assert.doesNotMatch((await site.run(0, 'messages', 'link', 'PAY')).out, /pay\.c7/);
+      assert.match(await site.print(0, ...confirmed), /already forgotten/);
+      await site.run(0, 'copy', 'link', 'offsite');
       await site.run(0, 'copy', increment, 'held', '--stream', 'PAY');
       for (const location of ['offsite', 'held'])
         assert.doesNotMatch((await site.run(0, 'messages', 'latest', 'PAY', '--directory', location)).out, /pay\.c7/);
@@ -77,7 +80,8 @@ for (const version of natsServerVersions)
     it(`have the messages again after --undo${quick}`, async () => {
       const { id = '' } = (await site.list()).erasures?.[0] ?? {};
       assert.match(await site.print(0, 'list'), new RegExp(`^${id} +\\S+ +PAY +pay\\.c7\\.>$`, 'm'));
-      await site.run(0, 'forget', '--undo', id);
+      assert.match(await site.print(2, 'forget', '--undo', id), /hides pay\.c7\.> in PAY[^]*--yes/);
+      await site.run(0, 'forget', '--undo', id, '--yes');
       assert.match((await site.run(0, 'messages', base, 'PAY')).out, /pay\.c7/);
       assert.match(await site.print(2, 'forget', '--undo', id), /has no erasure/);
     });
@@ -90,7 +94,7 @@ for (const version of natsServerVersions)
       assert.equal(out, '');
       assert.ok(log.includes(`forget --undo ${basename(name, '.json')}`), log);
       await site.run(0, 'verify', base);
-      await site.run(0, 'forget', '--undo', basename(name, '.json'));
+      await site.run(0, 'forget', '--undo', basename(name, '.json'), '--yes');
       await site.run(0, 'messages', base, 'PAY');
     });
   });
@@ -114,7 +118,8 @@ describe('forget', () => {
     await eraseOnServer();
     const refuse = (subject: string) => site.print(2, 'forget', '--stream', 'PAY', '--subject', subject, '--yes');
     assert.match(await refuse('pay.>'), /latest backup of PAY has 20 such messages/);
-    assert.match(await refuse('pay.C7.>'), /no earlier backup has such a message/);
+    assert.match(await refuse('pay.C7.>'), /no earlier backup has a message of "pay\.C7\.>"/);
+    assert.match(await site.print(2, ...confirmed, '--subject', 'pay.c77.>'), /a message of "pay\.c77\.>"/);
     assert.match(await refuse('pay.>.a'), /not a valid subject/);
     await site.run(0, ...forget, '--dry-run');
     assert.equal((await site.list()).erasures, undefined);
@@ -125,7 +130,7 @@ describe('forget', () => {
     const set = await site.backUp();
     await site.delete('PAY');
     await site.runUnchecked('backup');
-    assert.match(await site.print(2, ...forget), /loses 20 of 40 messages[^]*--confirm PAY/);
+    assert.match(await site.print(2, ...forget), /forget 20 of 40 messages[^]*last copy[^]*--confirm PAY/);
     await site.run(0, ...confirmed);
     await site.run(0, 'restore', set, '--stream', 'PAY', '--yes');
     assert.deepEqual(await site.count('PAY'), { 'pay.c8.a': 20 });
@@ -174,12 +179,51 @@ describe('forget', () => {
         assert.doesNotMatch(await site.print(0, 'status'), /repair|lost/);
       });
 
+  it('accepts no loss of other messages, even if their number is similar or small @quick', async () => {
+    for (const [subject, count] of [
+      ['pay.lost', 30],
+      ['pay.c7.a', 20],
+      ['pay.few', 2],
+      ['pay.c8.a', 100],
+    ] as const)
+      await site.publish(subject, count);
+    await site.backUp();
+    await site.purge('PAY', 'pay.lost');
+    await site.backUp();
+    for (const filter of ['pay.c7.>', 'pay.few']) await site.purge('PAY', filter);
+    await site.backUp();
+    assert.doesNotMatch(await site.print(0, ...confirmed), /no longer reported/);
+    await site.run(0, 'prune', '--keep-last', '1', '--yes');
+    assert.equal(site.listSets().length, 3);
+  });
+
+  it('refuses while a later safety backup has the messages @quick', async () => {
+    await eraseOnServer();
+    for (const set of site.listSets())
+      await site.run(0, 'restore', set, '--existing', 'replace', '--confirm', 'PAY', '--yes');
+    assert.match(await site.print(2, ...confirmed), /has 20 such messages, and is newer than the latest backup of PAY/);
+    await site.backUp();
+    await site.run(0, ...confirmed);
+    for (const set of site.listSets()) assert.doesNotMatch((await site.run(0, 'messages', set, 'PAY')).out, /pay\.c7/);
+  });
+
+  it('erases a customer from the archive of a deleted stream', async () => {
+    await site.backUp();
+    await site.run(0, 'copy', 'latest', 'archive', '--stream', 'PAY');
+    await site.run(2, ...forget, '--directory', 'archive');
+    await site.run(0, ...confirmed, '--directory', 'archive');
+    assert.doesNotMatch((await site.run(0, 'messages', 'latest', 'PAY', '--directory', 'archive')).out, /pay\.c7/);
+  });
+
   it('stores no readable subject for encrypted backups, and needs their key @quick', async () => {
     await eraseOnServer('--recipient', testKey.recipient);
     assert.match(await site.print(1, ...confirmed), /--identity/);
     await site.run(0, ...confirmed, '--identity', 'old.key');
     const folder = site.folder('backups', 'prod', '.catalog', 'erasures');
     assert.doesNotMatch(readFileSync(join(folder, readdirSync(folder)[0]!), 'utf8'), /pay\.c7/);
+    const undo = ['forget', '--undo', basename(readdirSync(folder)[0]!, '.json'), '--dry-run'];
+    assert.match(await site.print(0, ...undo), /only a private key shows/);
+    assert.match(await site.print(0, ...undo, '--identity', 'old.key'), /hides pay\.c7/);
     const { out } = await site.run(0, 'messages', before, 'PAY', '--identity', 'old.key');
     assert.deepEqual([/pay\.c7/.test(out), /pay\.c8/.test(out)], [false, true]);
   });

@@ -68,6 +68,24 @@ for (const version of natsServerVersions.slice(1))
       for (const stream of ['PAY', 'COPY']) assert.deepEqual(await site.count(stream), { 'pay.c8': 5 });
     });
 
+    it(`covers a stream that sources the messages under other subjects${quick}`, async () => {
+      await site.create('PAY');
+      const transforms = [{ src: 'pay.*.>', dest: 'all.{{partition(2,1)}}.{{wildcard(1)}}.>' }];
+      await site.create('AGG', { sources: [{ name: 'PAY', subject_transforms: transforms }] });
+      for (const subject of ['pay.c7.a', 'pay.c8.a']) await site.publish(subject, 5);
+      await eventually(async () => assert.deepEqual(Object.values(await site.count('AGG')), [5, 5]));
+      const set = await site.backUp();
+      await site.purge('PAY', 'pay.c7.>');
+      await site.runUnchecked('backup');
+      assert.match(await forget(2, 'PAY', '--subject', 'pay.c7.>'), /latest backup of AGG has 5 such messages/);
+      await forget(0, 'PAY', '--subject', 'pay.c7.>', '--exclude', 'AGG', '--dry-run');
+      await site.purge('AGG', 'all.*.c7.>');
+      await site.runUnchecked('backup');
+      await forget(0, 'PAY', '--subject', 'pay.c7.>', '--confirm', 'AGG');
+      const { out } = await site.run(0, 'messages', set, 'AGG');
+      assert.deepEqual([out.includes('pay.c7'), out.includes('pay.c8')], [false, true]);
+    });
+
     for (const retention of [RetentionPolicy.Workqueue, RetentionPolicy.Interest])
       it(`leaves the other jobs of a queue with ${retention} retention to their consumer`, async () => {
         await site.create('JOBS', { retention });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { PruneBackupsResult } from '../../../src/engine';
 import { useKeepingSite } from '../../support/cli/useKeepingSite';
@@ -59,6 +59,22 @@ describe('a prune of sets that only a last copy needs', () => {
     flipBit(set, 'OLD');
     assert.match(await site.print(0, ...prune), /could not be reduced/);
     assert.deepEqual(site.listContents(), ['BIG KEPT OLD', 'BIG KEPT']);
+  });
+
+  it('keeps the original chain if a reduced set of an interrupted prune is damaged @quick', async () => {
+    const original = await retireAfterChain();
+    cpSync(site.folder('backups'), site.folder('other'), { recursive: true });
+    await site.run(0, ...prune, '--directory', 'other');
+    const reduced = site
+      .listSets('other')
+      .slice(0, 2)
+      .map((set) => site.folder('backups', 'prod', basename(set)));
+    for (const set of reduced) cpSync(site.folder('other', 'prod', basename(set)), set, { recursive: true });
+    flipBit(reduced[0]!, 'OLD');
+    for (let count = 0; count < 3; count++) await site.run(0, ...prune);
+    assert.deepEqual(site.listContents(), ['OLD', 'OLD', 'BIG KEPT']);
+    await site.run(0, 'restore', '--stream', 'OLD', '--yes');
+    assert.deepEqual(await readStream(site.url(), 'OLD'), original);
   });
 
   it('reduces each set once if two prunes overlap', async () => {

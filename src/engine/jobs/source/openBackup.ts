@@ -8,7 +8,12 @@ import { awaitSource, classifySource, type ClassifiedSource } from '../../backup
 import { inspectClassifiedSource } from '../../backupSet/read/inspectSource';
 import type { BackupSource, SourceStream } from '../../backupSet/read/source';
 import { readConfigurations, type SourceHints } from '../../backupSet/sources/readConfigurations';
-import { readApplicableErasures, selectErasures, type Erasure } from '../../catalog/logs/erasureLog';
+import {
+  listErasureFolders,
+  readApplicableErasures,
+  selectErasures,
+  type Erasure,
+} from '../../catalog/logs/erasureLog';
 import { CopyHolder } from '../../disk/temporary/copyHolder';
 import { createTemporaryFile, type TemporaryEntry } from '../../disk/temporary/temporaryFolder';
 import { isBackupError } from '../../errors';
@@ -153,12 +158,16 @@ export class OpenedBackup {
   async withErasures<T extends StreamArchive>(stream: T, { emit }: OperationContext): Promise<T> {
     const { name, folder, manifestEntry, problem, omits = [], omissions = [] } = stream as SourceStream;
     if (manifestEntry === undefined || problem !== undefined) return stream;
-    const contextFolder = dirname(dirname(dirname(folder)));
+    const set = dirname(dirname(folder));
     const { erasures } = this.parent ?? this;
-    const reading = erasures.get(contextFolder) ?? readApplicableErasures(contextFolder, emit);
-    erasures.set(contextFolder, reading);
+    const readFolder = (contextFolder: string) => {
+      const own = erasures.get(contextFolder) ?? readApplicableErasures(contextFolder, emit);
+      erasures.set(contextFolder, own);
+      return own;
+    };
+    const recorded = (await Promise.all((await listErasureFolders(set)).map(readFolder))).flat();
     const takenAt = Date.parse(manifestEntry.takenAt ?? '') || 0;
-    const own = selectErasures(await reading, name, takenAt).filter(({ id }) => !omits.includes(id));
+    const own = selectErasures(recorded, name, takenAt).filter(({ id }) => !omits.includes(id));
     return own.length === 0 ? stream : { ...stream, omissions: [...own, ...omissions] };
   }
 

@@ -34,12 +34,12 @@ export function createCopyAllBackupsCommand({
       countOf(result.copied.length + result.existing.length, 'backup'),
       context,
     );
-    const { summary, details } = assessCopiedSets(result);
+    const { details } = assessCopiedSets(result);
     const show = {
       title: t('Show in Backups'),
       run: () => sets.keep(result.directory).then(() => sets.show(result.directory)),
     };
-    notifier.report({ text: [`${summary}.`, ...details].join(' '), headline: copied, needsAttention: false }, show);
+    notifier.report({ text: [copied, ...details].join(' '), headline: copied, needsAttention: false }, show);
   };
 }
 

@@ -30,6 +30,7 @@ export function createForgetMessagesCommand({
     const plan = await runner.run(t('Searching the backups of {0}', stream), (ctx) =>
       planErasure({ ...place, streams: [stream], ...omitted }, ctx),
     );
+    if (plan.isRecorded) return notifier.info(t('These messages are already forgotten.'));
     const remark = t(
       'No restore returns them afterward. The files keep them until a prune, or until you copy all backups.',
     );
@@ -44,7 +45,7 @@ export function createForgetMessagesCommand({
     if (!(await runPromptSteps(title, () => steps))) return;
     await plan.run().finally(() => requests.request());
     const undo = { title: t('Undo'), run: () => undoErasure(place, plan.id).finally(() => requests.request()) };
-    notifier.info(t('Recorded erasure {0}. No restore returns these messages.', plan.id), undo);
+    notifier.info(t('Recorded erasure {0}. No backup set returns these messages.', plan.id), undo);
   };
 }
 

@@ -9,7 +9,7 @@ const mailer = { durable_name: 'mailer', stream_name: 'ORDERS', ack_policy: 'exp
 const format = (config: object) => `${JSON.stringify(config, undefined, 2)}\n`;
 
 describe('the files that a user has written', () => {
-  const { url, write, run, plan, apply, folder } = useToolWithServer();
+  const { url, write, run, runWithJson, plan, apply, folder } = useToolWithServer();
   beforeEach(() => withClient(url(), (_, jsm) => jsm.streams.add({ name: 'ORDERS' })));
 
   it('are named with the lines of their wrong values and misspelled fields @quick', async () => {
@@ -156,7 +156,7 @@ describe('the files that a user has written', () => {
   });
 
   it('are not mentioned by a drift check against a backup @quick', async () => {
-    const { result } = JSON.parse((await run(0, 'backup', '--directory', 'backups', '--json')).out);
+    const { result } = await runWithJson<{ directory: string }>(0, 'backup', '--directory', 'backups');
     await withClient(url(), (_, jsm) => jsm.streams.update('ORDERS', { max_msgs: 5 }));
     assert.match((await run(5, 'drift', result.directory)).out, /differs \(server → backup\)/);
   });

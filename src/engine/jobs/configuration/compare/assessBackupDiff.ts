@@ -1,7 +1,7 @@
 import { formatChangedValues } from '../../../config/fields/describeField';
 import type { BucketComparison } from '../../../results/bucketResults';
 import type { BackupState, CompareBackupsResult } from '../../../results/configurationResults';
-import { entryNounOf } from '../../../util/bucketNames';
+import { bucketOf, entryNounOf } from '../../../util/bucketNames';
 import { countOf } from '../../../util/text/format';
 import { createAssessment, toFindings, type Assessment } from '../../run/assessment';
 
@@ -26,8 +26,13 @@ export function assessBackupDiff({ compared, problems, entries }: BackupDiff): A
   if (entries?.isTruncated)
     lines.push(`To list the other ${countOf(changedEntries - entries.differences.length, noun)}, add --verbose.`);
   const uncovered = compared.filter(({ state }) => state === 'notInLeft' || state === 'notInRight').length;
+  const hasUncomparedEntries = entries === undefined && compared.some(({ stream }) => bucketOf(stream) !== undefined);
   const findings = [
     ...toFindings('warning', lines),
+    ...toFindings(
+      'note',
+      hasUncomparedEntries ? ['To compare the keys or objects of a bucket, name only its stream with --stream.'] : [],
+    ),
     ...toFindings(
       'note',
       uncovered > 0

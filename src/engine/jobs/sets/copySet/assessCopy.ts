@@ -49,12 +49,18 @@ function describeExtraSet({ source, streams, hasOpenLoss, isInTarget, copy, erro
 }
 
 /** Assesses a copy of some streams, or of all sets. */
-export function assessCopiedSets({ directory, copied, existing, leftBehind }: CopySetsResult): Assessment {
-  const others = existing.length === 0 ? '' : `, which already had ${countOf(existing.length, 'other')}`;
+export function assessCopiedSets({ directory, copied, existing, leftBehind, recipients }: CopySetsResult): Assessment {
   const notes = leftBehind && [
+    recipients
+      ? `The copies are encrypted only to ${joinFirstNames(recipients, 3)}. Change the recipients of your jobs too.`
+      : 'The copies have the same keys as their originals.',
     `Not copied: ${[...leftBehind, 'the records of drills and jobs'].join(', ')}.`,
     'To finish a move, switch the jobs to the new location. Then delete the old location and its copies, which are unchanged.',
   ];
-  const summary = `Copied and verified ${countOf(copied.length, 'backup set')} in ${directory}${others}`;
+  const earlier = existing.length === 0 ? '' : ` (${existing.length} already there)`;
+  const summary =
+    copied.length === 0
+      ? `The target already has the ${countOf(existing.length, 'backup set')}: ${directory}`
+      : `Copied and verified ${countOf(copied.length, 'backup set')}${earlier}: ${directory}`;
   return createAssessment('ok', summary, toFindings('note', notes ?? []));
 }

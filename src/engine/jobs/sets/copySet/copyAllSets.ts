@@ -16,6 +16,7 @@ import { BackupError } from '../../../errors';
 import type { CopySetsResult } from '../../../results/runResults';
 import { joinPath } from '../../../storage/address';
 import { realPathOf } from '../../../storage/storedFiles';
+import { joinFirstNames } from '../../../util/text/format';
 import type { OperationContext } from '../../run/operationContext';
 import { removeLeftovers } from '../removeLeftovers';
 import { verifyBackup } from '../verify/verify';
@@ -47,10 +48,7 @@ export async function copyAllSets(request: CopyAllSetsRequest, ctx: OperationCon
   const { contextFolder, catalog } = backups;
   const directory = contextFolderIn(target, context);
   if ((await realPathOf(directory)) === (await realPathOf(contextFolder)))
-    throw new BackupError(
-      'invalidOption',
-      'The target must have another address than the source, even at another provider.',
-    );
+    throw new BackupError('invalidOption', 'The target must be another location, with another address.');
   assertIntact(backups);
   const erasures = await readErasures(contextFolder);
   const sets = catalog.input.sets
@@ -62,6 +60,7 @@ export async function copyAllSets(request: CopyAllSetsRequest, ctx: OperationCon
     existing: [],
     leftBehind: await listOtherFolders(contextFolder),
   };
+  if (encryption !== undefined) result.recipients = encryption.recipients;
   await removeLeftovers(directory, ctx);
   if (erasures.length === 0 && encryption === undefined) {
     for (const source of sets) {
@@ -108,7 +107,7 @@ async function chooseEncryption(
   const own = await keyring.ownRecipients();
   if (recipients.some((each) => own.includes(each)))
     return { format: 'age', recipients: [...new Set(recipients)].sort() };
-  const text = `Nothing was copied, because the copies are verified with the private key of a new recipient. ${keyring.missingKeyHint}`;
+  const text = `Nothing was copied, because the copies are verified with the private key of a new recipient. Also provide the key for ${joinFirstNames(recipients, 3)}.`;
   throw new BackupError('keyRequired', text);
 }
 

@@ -59,7 +59,7 @@ export async function copyStreamBackups(
   if (sourceFolder === directory)
     throw new BackupError('invalidOption', 'The target must be another location.', { option: 'target' });
   await removeLeftovers(directory, ctx);
-  await copyErasures(sourceFolder, directory, ctx.emit);
+  await copyErasures(points[0]!.set.directory, directory, ctx.emit);
   const copies = await readCatalog(target, context, options);
   const keyOf = ({ time, set, reference }: RestorePoint) => `${time} ${set.started} ${reference?.sha256}`;
   const findCopy = (point: RestorePoint) =>

@@ -2,6 +2,7 @@ import { basename, dirname } from 'node:path';
 import {
   catalogFolderName,
   isPartialFolderName,
+  isReducedSet,
   isSetFolderName,
   manifestName,
   parseSetFolderTime,
@@ -56,10 +57,14 @@ export class DependentFinder {
     const [unreadable] = [...siblings].find(([other, found]) => found === 'unreadable' && !isOlder(other)) ?? [];
     if (unreadable !== undefined) return `${basename(unreadable)} may need it, but its manifest cannot be read.`;
     const finder = AncestorFinder.around(set);
+    const isRemaining = (each: string) => each === set || siblings.has(each);
+    // A reduced set and its original can replace each other.
+    const isTwin = (each: string) => siblings.has(each) && (isReducedSet(each) || isReducedSet(set));
     const names: string[] = [];
     for (const [other, increments] of siblings) {
       for (const { stream, parent } of (typeof increments === 'object' && increments.get(started)) || []) {
-        if (parent === undefined || (await finder.findPoint(stream, parent))?.link.set !== set) continue;
+        if (parent === undefined || (await finder.findPoint(stream, parent, isRemaining))?.link.set !== set) continue;
+        if ((await finder.findPoint(stream, parent, isTwin)) !== undefined) continue;
         // Some stores keep listing the prefix of a set that another prune has deleted.
         if (await locationOf(other).hasSet(other)) names.push(basename(other));
         break;
