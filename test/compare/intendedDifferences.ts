@@ -25,4 +25,6 @@ export const intendedDifferences: readonly IntendedDifference[] = [
   },
   // A copy exits with 3 if the only backup of the other job's stream is archived, and so cannot be copied.
   { releases: ['0.10.0'], title: /two jobs, .*an archived first set/, fault: /^copy now fails$/ },
+  // A repair exits with 3 if a killed restore has left out a consumer, and prints its restore.
+  { releases: ['0.11.0'], title: /, repair, .*a killed restore/, fault: /^The command after the kill fails at first$/ },
 ];

@@ -118,8 +118,12 @@ class SituationRun {
       ...(command === 'restore' && skips ? ['--existing', 'skip'] : []),
       ...select(names),
     ];
-    const { code } = await site.runInSurroundings(buildArgs(followsKill), disturbance);
+    const { code, out } = await site.runInSurroundings(buildArgs(followsKill), disturbance);
     if (code === 0) return { label, names, codes: [code] };
+    for (const [, printed = ''] of followsKill
+      ? out.matchAll(/jetstream-backup (restore .* --consumer .*) --context/g)
+      : [])
+      await site.runAsAdmin([...printed.split(' '), '--yes']);
     // Finishing a replace would remove the newer messages, which a merge must keep.
     const choice = command === 'merge' ? 'roll-back' : 'finish';
     await this.runAsOwner(followsKill, [
