@@ -121,9 +121,9 @@ describe('a developer with a local server', () => {
     await vscode.pickQuickPick('prod');
     await vscode.pickMany(['INVOICES']);
     await vscode.pickQuickPick('local');
-    await review.waitFor(/The replicas are reduced to 1.*INVOICES will be restored/s);
+    await review.waitFor(/The replicas are reduced to 1.*INVOICES will be copied/s);
     await vscode.screenshot('back-replicas');
-    await review.press('Restore');
+    await review.press('Copy');
     await vscode.waitForNotification(/Restored INVOICES into local/);
     assert.deepEqual(await readPayloads(url, 'INVOICES'), ['invoice']);
 

@@ -83,6 +83,9 @@ describe('the buttons and colors of text pages', () => {
     await vscode.screenshot('undo-and-merge');
     await locatePageButton(vscode, 'Undo and Merge…').click();
     await vscode.typeInput('ORDERS');
+    // The merge also affects the consumer NEW, which the plan did not state.
+    await vscode.review.press('Merge');
+    await vscode.typeInput('ORDERS');
     await vscode.waitForNotification(/Configuration of shop: 1 updated/);
     await vscode.screenshot('undo-and-merge-done');
     const { config, state } = await withClient(server.url, (_, jsm) => jsm.streams.info('ORDERS'));

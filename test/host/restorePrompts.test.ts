@@ -1,16 +1,18 @@
 import assert from 'node:assert/strict';
-import { rmSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { AckPolicy, RetentionPolicy, StorageType } from 'nats';
 import { commands, window, workspace } from 'vscode';
 import { openBackup, type RestoreResult } from '../../src/engine';
+import { isSetFolderName } from '../../src/engine/backupSet/layout/layout';
 import { createBackup } from '../support/disk/backupSetFixtures';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { startRelay } from '../support/servers/network/relay';
 import { natsServerVersions } from '../support/servers/tools';
+import { createConsumer } from '../support/streams/consumerClients';
 import { damageMessage } from '../support/streams/damageMessage';
 import { deleteStream, readStream, withClient } from '../support/streams/sampleStreams';
 import { createTwoDaysOfBackups } from '../support/streams/twoDaysOfBackups';
@@ -82,8 +84,12 @@ describe('the prompts of a restore', () => {
     assert.equal((await streamInfo(origin, 'CACHE')).state.messages, 5);
 
     await withClient(origin, (nc) => nc.jetstream().publish(subject.replace(/[*>]/, 'later')));
+    await createConsumer(origin, 'CACHE', 'late');
     await review.press('Delete and Replace');
-    await prompts.type(/More messages will be lost than the review shows.* CACHE will be deleted/, 'CACHE');
+    await prompts.type(
+      /More messages will be lost than the review shows.* deleted too: CACHE\/late\. CACHE will be deleted/,
+      'CACHE',
+    );
     assert.match(
       await prompts.readDetails(/Restored CACHE into/),
       /CACHE, with up to 2 messages that the restored one lacks, was backed up/,
@@ -283,11 +289,28 @@ describe('the prompts of a restore', () => {
     await withClient(spare, (_, jsm) => jsm.streams.add({ name: 'COPIED', max_msgs: 200 }));
     const command = prompts.run('copyStream', { context: 'origin', stream: 'COPIED' });
     await prompts.pick('spare');
-    const review = await prompts.review('Restore COPIED into spare');
+    const review = await prompts.review('Copy COPIED into spare');
     await eventually(() => assert.equal(review.row('COPIED').comparison?.text, '1 field differs'));
     assert.equal(review.row('COPIED').comparison?.linkLabel, undefined);
     review.dispose();
     await command;
+  });
+
+  it('copy the messages that arrive while the review is open, and keep no snapshot @quick', async () => {
+    const command = prompts.run('copyStream', { context: 'origin', stream: 'CACHE' });
+    await prompts.pick('spare');
+    const review = await prompts.review('Copy CACHE into spare');
+    const publish = () => withClient(origin, (nc) => nc.jetstream().publish('CACHE'));
+    await review.settled();
+    await publish();
+    review.send({ kind: 'refresh' });
+    await eventually(() => assert.match(review.read().status.text, /will be copied: 5 messages/));
+    await publish();
+    await review.press('Copy');
+    await prompts.notification(/Restored CACHE into spare.* 6 messages/);
+    await command;
+    assert.deepEqual(await readStream(spare, 'CACHE'), await readStream(origin, 'CACHE'));
+    assert.equal(readdirSync(join(backups, 'origin')).filter(isSetFolderName).length, 2);
   });
 
   it('open and focus a single plan when the configuration of streams from two backups is restored', async () => {

@@ -110,7 +110,7 @@ function renderMergeOffer(page: PlanPage): string[] {
   if (page.state !== 'open' || streams.length === 0 || countChanges(page.plan) === 0) return [];
   return [
     t(
-      'Undo and Merge brings them back: after the undo, {0} will be paused, backed up and recreated with its current messages and all those of the safety backup.',
+      'Undo and Merge brings the messages back: after the undo, {0} will be paused, backed up and recreated with its current messages and all those of the safety backup.',
       formatFirstNames(streams, 3),
     ),
   ];

@@ -97,12 +97,16 @@ function renderDeletedStreams({ context, onlyInBackups = [] }: RecoveryReport): 
     stream: name,
     source: (repair?.backup ?? lastVerifiedBackup).directory,
   }));
+  // A repair also returns the later messages of a mirror.
+  const buttons = deleted.every(({ repair }) => repair !== undefined && repair.actionIfNamed !== 'none')
+    ? toStepButtons([{ kind: 'repair', streams: deleted.map(({ name }) => name) }], context)
+    : [toRunbookButton({ id: 'restoreStream', targets }, context)];
   return [
     '',
     styled('heading', t('Only in backups')),
     `  ${formatNames(deleted.map(({ name }) => name))}`,
     styled('detail', `  ${t('These streams appear to have been deleted on purpose. If they were not, restore them.')}`),
-    ...arrangeButtons([toRunbookButton({ id: 'restoreStream', targets }, context)], 2),
+    ...arrangeButtons(buttons, 2),
   ];
 }
 

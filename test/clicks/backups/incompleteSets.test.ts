@@ -85,7 +85,7 @@ describe('an incomplete set in the workbench', () => {
     await vscode.pickQuickPick('Other…');
     await vscode.waitForInputPrompt(/^Enter the number/);
     await vscode.typeInput('last 1');
-    const preview = await readRows(/The selected backups will be deleted \(3 of 4 backups\)/);
+    const preview = await readRows(/^Deselect the backups that you want to keep/);
     await vscode.screenshot('prune-preview');
     for (const row of [/^2026-11-02.*damaged/m, /^2026-11-01.*shop · in folder archive/m, /kept · incomplete/])
       assert.match(preview, row);

@@ -57,7 +57,7 @@ describe('the contents of backups, controlled in the Backups view', () => {
 
   it('are copied for one stream or as a whole, and reduced by a prune', async () => {
     const listSets = (name: string) => readdirSync(site.folder(name, 'prod')).filter(isSetFolderName);
-    for (const name of ['held', 'new']) mkdirSync(site.folder(name));
+    for (const name of ['held', 'new']) mkdirSync(site.folder(name, 'empty'), { recursive: true });
     assert.match(await vscode.readRowTooltip('Backups', /^PAY60/, 'stream-stored'), /in 2 sets/);
     await vscode.runContextMenuEntry('Backups', /^prod/, 'Copy All Backups to…');
     await vscode.chooseFolder(site.folder('new'));
@@ -74,9 +74,9 @@ describe('the contents of backups, controlled in the Backups view', () => {
     await vscode.runContextMenuEntry('Backups', /^prod/, 'Prune Backups…');
     await vscode.pickQuickPick('Other…');
     await vscode.typeInput('last 1');
-    await vscode.waitForInputPrompt(/deleted or reduced/);
+    await vscode.quickInput.getByText('only reduced').waitFor();
     await vscode.screenshot('prune-reduce');
-    await vscode.clickQuickInputButton('OK');
+    await vscode.quickInput.getByRole('button', { name: 'OK' }).click();
     await vscode.waitForNotification(/reduced 1/);
     await vscode.screenshot('prune-reduced');
     assert.deepEqual(site.listContents(location), ['OLD', 'KV_USERS PAY']);

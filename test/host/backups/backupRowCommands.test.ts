@@ -86,7 +86,7 @@ describe('commands on the rows of the Backups view', () => {
     const command = prompts.run('pruneBackups', setRow(sets[1]));
     await prompts.pick('Other…');
     await prompts.type(/^Enter the number of most recent, daily, weekly and monthly backups to keep/, 'last 1');
-    const [removed] = await prompts.readQuickPickItems(/^The selected backups will be deleted \(1 of 2 backups\)/);
+    const [removed] = await prompts.readQuickPickItems(/^Deselect the backups that you want to keep/);
     assert.match(removed?.label ?? '', /^2026-01-0/);
     assert.equal(removed?.detail, 'The rule does not keep it, and its streams have newer backups.');
     prompts.escape();

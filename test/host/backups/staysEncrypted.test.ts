@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { commands } from 'vscode';
 import type { BackupResult, ExportTgzResult } from '../../../src/extension/api';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -92,6 +92,18 @@ describe('a stream whose latest backup is encrypted, in a VS Code without keys',
     const failure = await prompts.readDetails(/did not succeed/);
     assert.match(failure, /Stream ORDERS has an encrypted backup.*Set Up Encryption/);
     assert.equal(countPlainArchives(temp()), 0);
+  });
+
+  it('is exported as JSON Lines only after a confirmation @quick', async () => {
+    writeFileSync(temp('key.txt'), testKey.identity);
+    await setUserSetting('encryptionKeyFile', temp('key.txt'));
+    for (const button of [undefined, 'Export Unencrypted']) {
+      const command = prompts.run('exportMessages', { source, stream: 'ORDERS' });
+      await prompts.saveAs(temp('orders.jsonl'));
+      await prompts.answerDialog(/^Export unencrypted messages\?/, button);
+      await command;
+      assert.equal(existsSync(temp('orders.jsonl')), button !== undefined);
+    }
   });
 
   it('is exported as .tgz only after a confirmation or with allowUnencrypted', async () => {

@@ -47,10 +47,10 @@ describe('the prompts of a mirror promotion', () => {
     await pressPageButton('Apply (1)');
     await prompts.notification(/Fail back from MIRROR to LOST: step 1 of \d is done/, 'Next Step…');
     await prompts.pick('2. Copy MIRROR as LOST.');
-    await (await prompts.review('Restore MIRROR into failback')).press('Restore');
+    await (await prompts.review('Copy MIRROR into failback')).press('Copy');
     await prompts.notification(/Fail back from MIRROR to LOST: step 2 of \d is done/, 'Next Step…');
     await prompts.pick('3. Make MIRROR a mirror of LOST again.');
-    const review = await prompts.review('Restore LOST into failback');
+    const review = await prompts.review('Copy LOST into failback');
     assert.match(
       review.row('LOST').notes[0]?.text ?? '',
       /Replace is selected because this step needs the name MIRROR/,

@@ -43,7 +43,7 @@ describe('a location with a deleted stream and an outbox that was recreated sinc
     const command = prompts.run('pruneBackups', { source: withImport, path: withImport });
     await prompts.pick('Other…');
     await prompts.type(/^Enter the number/, 'last 1, deleted 1');
-    await prompts.acceptSelection(/^The selected backups will be deleted \(1 of 2 backups\)/);
+    await prompts.acceptSelection(/^Deselect the backups that you want to keep/);
     const dialog = await prompts.answerDialog(/Delete the last backups of deleted streams\?/);
     assert.match(dialog, /No backup will be left of these deleted streams: IMPORT\./);
     await command;

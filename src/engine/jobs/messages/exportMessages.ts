@@ -7,6 +7,7 @@ import type { MessageExport } from '../../results/messageResults';
 import type { MessageLinesTask } from '../../transfer/threads/transferTasks';
 import { WorkerPool, type WriteOutput } from '../../transfer/threads/workerPool';
 import { joinFirstNames } from '../../util/text/format';
+import { assertExportAllowed } from '../run/assertStaysEncrypted';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
 import { buildVerifyTask } from '../sets/verify/archiveStatistics';
@@ -18,6 +19,8 @@ export interface MessageExportRequest extends BackedUpStream {
   filter?: MessageFilter | undefined;
   /** Absolute path of a file, which is replaced only once the export is complete, or a function that receives the lines. */
   output: string | WriteOutput;
+  /** Whether the messages of an encrypted backup need the consent of the plaintext policy. Default: false. */
+  needsConsent?: boolean;
 }
 
 /**
@@ -26,7 +29,7 @@ export interface MessageExportRequest extends BackedUpStream {
  * @throws BackupError `streamNotFound`, `cancelled`, `fileAccess`, `diskFull`, or the verification error of the backup
  */
 export async function exportMessages(
-  { source, stream, filter, output }: MessageExportRequest,
+  { source, stream, filter, output, needsConsent }: MessageExportRequest,
   ctx: OperationContext,
 ): Promise<MessageExport & { warnings: string[] }> {
   const backup = openBackup(source);
@@ -42,6 +45,7 @@ export async function exportMessages(
     return await backup.read(async () => {
       const found = (await backup.inspect([stream], ctx.signal)).streams.find(({ name }) => name === stream);
       if (found === undefined) throw await createNotFoundError(backup, stream, ctx.signal);
+      if (needsConsent) await assertExportAllowed(backup.path, [found], ctx);
       if (found.manifestEntry !== undefined && isPartial(found.manifestEntry))
         warn(`The backup of stream ${stream} is incomplete, so messages may be missing from it.`);
       const archive = buildVerifyTask((await backup.fetch([found], ctx)).toLocal(found));

@@ -1,3 +1,4 @@
+import { encryptedSuffix } from '../../backupSet/layout/layout';
 import { contextFolderIn } from '../../backupSet/layout/names';
 import { CatalogReader } from '../../catalog/catalogReader';
 import { isDataRestorePoint, type CatalogSet, type RestorePoint } from '../../catalog/restorePoint';
@@ -59,6 +60,20 @@ export async function assertStaysEncrypted(write: PlannedWrite, ctx: OperationCo
     await assertPlaintextAllowed(ctx.plaintextPolicy, purpose, reason);
   }
   for (const stream of streams) ctx.plaintextStreams?.add(keyOf(stream));
+}
+
+/**
+ * Checks that the user allows an export, if any of the archives is encrypted.
+ *
+ * @throws BackupError as {@link assertPlaintextAllowed}
+ */
+export async function assertExportAllowed(
+  backup: string,
+  streams: readonly { archivePath?: string | undefined }[],
+  { plaintextPolicy }: OperationContext,
+): Promise<void> {
+  if (streams.some(({ archivePath }) => archivePath?.endsWith(encryptedSuffix)))
+    await assertPlaintextAllowed(plaintextPolicy, 'export', `The backup ${backup} is encrypted.`);
 }
 
 /** Returns true for unreadable keys too, because the writer then fails with its own error. */

@@ -1,17 +1,17 @@
-import { BackupError, consumeTemporaryBackup, temporaryBackupOptions, type RestoreResult } from '../../../engine';
-import type { Services } from '../../createServices';
+import { BackupError, type RestoreResult } from '../../../engine';
 import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import type { SelectedContext, Selection } from '../options/selection';
-import type { RestorePrompts } from '../restore/restorePrompts';
+import type { RestoreOptions, RestorePrompts } from '../restore/restorePrompts';
 import type { RestoreSource } from '../restore/restoreSource';
+import { CopySnapshots, type SnapshotServices } from './copySnapshots';
 
 /** Prompts that precede copying streams. The plan, its confirmations and the result are the same as for a restore. */
 export class CopyPrompts {
   constructor(
-    private readonly services: Pick<Services, 'transfers' | 'undoFolders'>,
+    private readonly services: SnapshotServices,
     private readonly contexts: ContextPrompts,
     private readonly writes: WritePrompts,
     private readonly restores: RestorePrompts,
@@ -33,7 +33,7 @@ export class CopyPrompts {
     );
     if (to === undefined) return;
     this.writes.assertWritable(to);
-    await this.withTemporaryBackup(from, streams, (source) => this.restores.restoreInto(to, [source]));
+    await this.withSnapshots(from, streams, (source, options) => this.restores.restoreInto(to, [source], options));
   }
 
   /**
@@ -45,28 +45,28 @@ export class CopyPrompts {
     { from, to, stream }: { from: string; to: string; stream: string },
     change: Parameters<RestorePrompts['restoreAs']>[2],
   ): Promise<boolean> {
-    const result = await this.withTemporaryBackup(from, [stream], (source) =>
-      this.restores.restoreAs(to, source, change),
+    const result = await this.withSnapshots(from, [stream], (source, options) =>
+      this.restores.restoreAs(to, source, change, options),
     );
     return result?.streams.every(({ outcome }) => outcome === 'restored') ?? false;
   }
 
-  private async withTemporaryBackup(
+  private async withSnapshots(
     from: string,
     streams: string[],
-    restore: (source: RestoreSource) => Promise<RestoreResult | undefined>,
+    restore: (source: RestoreSource, options: RestoreOptions) => Promise<RestoreResult | undefined>,
   ): Promise<RestoreResult | undefined> {
-    const { transfers, undoFolders } = this.services;
-    const saved = await transfers.backup(
-      { context: from, streams, backupFolder: await undoFolders.findSafetyFolder(from), ...temporaryBackupOptions },
-      t('Reading {0} from {1}', formatStreamNameOrCount(streams), from),
-    );
-    return await consumeTemporaryBackup(saved, async () => {
-      const { directory, streams: backupResults } = saved;
-      const failedStream = backupResults.find(({ outcome, error }) => outcome !== 'backedUp' || error !== undefined);
-      if (directory === undefined || failedStream !== undefined) throw createUnreadableError(from, failedStream);
-      return await restore({ source: directory, name: t('{0} (current state)', from), streams, passing: true });
-    });
+    const snapshots = new CopySnapshots(this.services, from, streams);
+    let result: RestoreResult | undefined;
+    try {
+      const options = {
+        renewSource: () => snapshots.renew(),
+        findRemainder: (each: RestoreResult) => snapshots.findLaterMessages(each),
+      };
+      return (result = await restore(await snapshots.take(), options));
+    } finally {
+      await snapshots.remove(result);
+    }
   }
 }
 
@@ -85,13 +85,4 @@ function splitSourceAndTarget([from, to, ...others]: readonly SelectedContext[])
     );
   }
   return { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to: to.context }) };
-}
-
-function createUnreadableError(
-  from: string,
-  failedStream?: { name: string; error?: { code: BackupError['code']; message: string } },
-): Error {
-  const { name = t('The stream'), error } = failedStream ?? {};
-  const text = error?.message ?? t('{0} cannot be backed up with its messages.', name);
-  return new BackupError(error?.code ?? 'notSupported', t('{0} Nothing was copied from {1}.', text, from));
 }

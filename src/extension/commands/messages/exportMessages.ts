@@ -20,7 +20,7 @@ export function createExportMessagesCommand({ runner, notifier }: Pick<Services,
     const output = await showSaveDialog(t('Export Messages of {0}', stream), fileNameOf(`${stream}.jsonl`));
     if (output === undefined) return;
     const { messages, warnings } = await runner.run(t('Exporting the messages of {0}', stream), (ctx) =>
-      exportMessages({ ...selected, output }, ctx),
+      exportMessages({ ...selected, output, needsConsent: true }, ctx),
     );
     const summary = t('Exported {0} of {1} to {2}.', countOf(messages, 'message'), stream, basename(output));
     const open = { title: t('Open'), run: () => commands.executeCommand('vscode.open', Uri.file(output)) };

@@ -26,7 +26,7 @@ import { escapeInvisible } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import { isDisposableContext } from '../../services/disposableContexts';
-import { formatStreamNameOrCount, joinFirstStreams, joinNames, joinWithAnd } from '../../ui/format';
+import { joinFirstStreams, joinNames, joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createStepActions } from '../../ui/notify';
 import { withWaitingIndicator } from '../../ui/progress';
@@ -37,6 +37,7 @@ import { getSingleContext, type Selection } from '../options/selection';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
 import { chooseRestoreSources, listGaps, readStepSources } from './chooseSources';
 import { confirmAssumedLost } from './confirmAssumedLost';
+import { describeLateEffects } from './describeLateEffects';
 import type { RestoreSource } from './restoreSource';
 import type { ReviewOptions, ReviewScreen } from './review/reviewScreen';
 import { copyDeleteCommands } from './review/copyDeleteCommands';
@@ -51,7 +52,7 @@ export interface Remainder {
   steps: NextStep[];
 }
 
-interface RestoreOptions extends ReviewOptions {
+export interface RestoreOptions extends ReviewOptions {
   /** Starts the command again. It is offered after a rollback. */
   retry?: () => Promise<void>;
   /** Prompts before the other confirmations. Resolves to false if the user declines. */
@@ -157,8 +158,12 @@ export class RestorePrompts {
     context: string,
     source: RestoreSource,
     { renameTo, overrides }: { renameTo: string; overrides: { config?: JsonObject } },
+    options: RestoreOptions = {},
   ): Promise<RestoreResult | undefined> {
-    return await this.restoreInto(context, [source], { preset: { as: renameTo, config: overrides.config ?? {} } });
+    return await this.restoreInto(context, [source], {
+      ...options,
+      preset: { as: renameTo, config: overrides.config ?? {} },
+    });
   }
 
   /**
@@ -234,7 +239,11 @@ export class RestorePrompts {
   ): Promise<WritePermit | undefined> {
     if (!(await confirmAssumedLost(context, listAssumedLostStreams(streams)))) return undefined;
     const confirmed = streams.filter(isRepair ? mayRemoveMessages : needsConfirmation);
-    const effects = describeEffects(confirmed, await this.findChangedStreams(context, confirmed));
+    const lateEffects = await withWaitingIndicator(
+      t('Reading the streams of {0}', context),
+      describeLateEffects(this.services.access, context, confirmed),
+    );
+    const effects = [...lateEffects, ...describeEffects(confirmed)];
     const requestPermit = (title: string, confirmation?: Confirmation) =>
       this.writes.requestPermit(context, title, confirmation, nameChange && escapeInvisible(nameChange));
     if (isRepair) return await requestPermit(t('Repair streams'), { effects });
@@ -244,22 +253,6 @@ export class RestorePrompts {
       effects,
       stream: confirmed.length === 1 ? confirmed[0]?.name : undefined,
     });
-  }
-
-  /**
-   * Returns the streams to be replaced whose last sequence has changed, because the review can stay open for hours. Omits
-   * the streams that are replaced only if they are still empty.
-   */
-  private async findChangedStreams(context: string, streams: readonly PlannedStream[]): Promise<string[]> {
-    const plannedSeqs = new Map(
-      streams.flatMap(({ name, action, replaces, emptyOriginal }) =>
-        action === 'replace' && replaces && !emptyOriginal ? [[name, replaces.state.lastSeq] as const] : [],
-      ),
-    );
-    if (plannedSeqs.size === 0) return [];
-    return (await this.contexts.listStreams(context))
-      .filter(({ config, state }) => (plannedSeqs.get(config.name) ?? state.lastSeq) !== state.lastSeq)
-      .map(({ config }) => config.name);
   }
 
   private async run(
@@ -328,12 +321,8 @@ function listAssumedLostStreams(streams: readonly PlannedStream[]): string[] {
   return streams.flatMap(({ name, lossEvidence }) => (lossEvidence === undefined ? [] : name));
 }
 
-/**
- * Returns the sentences of the prompt that confirms replaces and merges.
- *
- * @param changed The streams that have received messages since they were planned.
- */
-function describeEffects(streams: readonly PlannedStream[], changed: readonly string[]): string[] {
+/** Returns the sentences of the prompt that confirms replaces and merges. */
+function describeEffects(streams: readonly PlannedStream[]): string[] {
   const replaced = streams.filter((each) => !isOnlyMerged(each));
   const lacksSafetyBackup = ({ unanswered, emptyOriginal }: PlannedStream) =>
     unanswered === true || emptyOriginal !== undefined;
@@ -347,12 +336,6 @@ function describeEffects(streams: readonly PlannedStream[], changed: readonly st
           ),
         );
   return [
-    changed.length === 0
-      ? []
-      : t(
-          'More messages will be lost than the review shows, because new ones arrived in {0}.',
-          escapeInvisible(formatStreamNameOrCount(changed)),
-        ),
     about(replaced.filter(lacksSafetyBackup), (names) =>
       t('{0} will be deleted without a backup and replaced.', names),
     ),

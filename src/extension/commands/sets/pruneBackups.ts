@@ -7,7 +7,7 @@ import type { PruneParameters } from '../../services/backups/backupSetManager';
 import { findLocation } from '../../services/storage/locationSetting';
 import { confirm, pickMany, pickOne, type Choice } from '../../ui/questions/ask';
 import { describeStoredSize } from '../../ui/texts/describeSource';
-import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
+import { describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createStepActions } from '../../ui/notify';
 import { withWaitingIndicator } from '../../ui/progress';
@@ -77,18 +77,7 @@ export function createPruneBackupsCommand({
       const choices = buildSetChoices([...toRemove, ...planned.filter(({ action }) => action === 'keep')]);
       if (toRemove.length === 0)
         return void (await pickOne(title, t('Nothing to prune. Each backup is kept for the reason below.'), choices));
-      const total = countOf(planned.length, 'backup');
-      const question = toRemove.some(({ action }) => action === 'reduce')
-        ? t(
-            'The selected backups will be deleted or reduced ({0} of {1}). Deselect any that you want to keep.',
-            toRemove.length,
-            total,
-          )
-        : t(
-            'The selected backups will be deleted ({0} of {1}). Deselect any that you want to keep.',
-            toRemove.length,
-            total,
-          );
+      const question = t('Deselect the backups that you want to keep.');
       const directories = toRemove.map(({ directory }) => directory);
       const chosen = await pickMany(title, question, choices, directories);
       if (chosen === undefined) return;

@@ -47,6 +47,7 @@ export class BackupSets implements Disposable {
   private readonly emitter = new EventEmitter<void>();
   /** Fires when the folders or their contents may have changed. */
   readonly onDidChange: Event<void> = this.emitter.event;
+  private readonly hiddenSets = new Set<string>();
   private readonly revealEmitter = new EventEmitter<string>();
   /** Fires with a path that the view should reveal. */
   readonly onDidRequestReveal: Event<string> = this.revealEmitter.event;
@@ -161,7 +162,7 @@ export class BackupSets implements Disposable {
         folder,
         listed.flatMap(({ kind, path }) => (kind === 'set' ? path : [])),
       );
-      return listed.map((backup) => this.withKnownProblem(backup));
+      return listed.filter(({ path }) => !this.hiddenSets.has(path)).map((backup) => this.withKnownProblem(backup));
     });
     this.listingsByFolder.set(folder, search);
     return await search;
@@ -285,6 +286,13 @@ export class BackupSets implements Disposable {
     if (folders.includes(path) || !traitsOf(path).isOnDisk) return;
     const found = folders.some((folder) => isWithin(path, folder)) ? await this.listAll() : [];
     if (!found.some((backup) => backup.path === path)) await this.openedFolders.add(path);
+  }
+
+  /** Omits the temporary set of a running copy from the listings, or lists it again. */
+  setHidden(path: string, isHidden: boolean): void {
+    if (isHidden) this.hiddenSets.add(path);
+    else this.hiddenSets.delete(path);
+    this.refresh();
   }
 
   /** Asks the view to reveal the row of a backup or folder. */

@@ -42,7 +42,7 @@ async function promptForConsent(reason: string, purpose: PlaintextPurpose): Prom
     },
     export: {
       question: t('Export unencrypted messages?'),
-      effect: t('A .tgz file is never encrypted, so anyone who has it can read the messages.'),
+      effect: t('An exported file is never encrypted, so anyone who has it can read the messages.'),
       button: t('Export Unencrypted'),
     },
   }[purpose];

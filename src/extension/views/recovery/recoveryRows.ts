@@ -246,7 +246,8 @@ class BackupOnlyStreamRow extends Row {
           ? t('backup damaged')
           : formatBackupAge(takenAt);
     item.iconPath = reset === undefined ? new ThemeIcon('archive') : recoveryStatusIcons.behindBackup;
-    item.contextValue = reset === undefined ? 'savedStream' : 'savedStream reset';
+    const canRepair = (this.saved.repair?.actionIfNamed ?? 'none') !== 'none';
+    item.contextValue = reset !== undefined ? 'savedStream reset' : canRepair ? 'savedStream deleted' : 'savedStream';
     return item;
   }
 

@@ -82,7 +82,7 @@ export class RecoveryStreamRow extends Row {
     const remedy = hasLostData(this.recovery) && command !== undefined ? 'restoreLostStreams' : advised;
     const repairs = [
       remedy,
-      this.report.clustered && status === 'singleCopy' && 'scaleReplicas',
+      this.report.clustered && verdict === 'healthy' && this.recovery.replicas === 1 && 'scaleReplicas',
       lastVerifiedBackup?.reset && 'reset',
       verdict === 'leftByRestore' && 'left',
     ];

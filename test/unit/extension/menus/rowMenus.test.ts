@@ -55,7 +55,7 @@ const contextValuesByView = {
       ['', 'restoreStream', 'restoreLostStreams', 'promoteMirror', 'removePeer', 'backupStream scaleReplicas'],
       ...['reset', 'left'].map(optional),
     ),
-    ...['recovery', 'recovery supposed', 'savedStream', 'savedStream reset'],
+    ...['recovery', 'recovery supposed', 'savedStream', 'savedStream deleted', 'savedStream reset'],
     ...['dataLoss', 'server offline', 'peer offline', 'unfinishedOperation'],
   ],
 };

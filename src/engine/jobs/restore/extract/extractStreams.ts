@@ -1,6 +1,5 @@
 import { lstat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { encryptedSuffix } from '../../../backupSet/layout/layout';
 import { removeWithEmptyParents } from '../../../backupSet/write/moveIntoPlace';
 import { assertFieldSpelling } from '../../../config/fields/overrides';
 import { withFileErrors } from '../../../disk/fileError';
@@ -16,8 +15,8 @@ import type { StoreOwner } from '../../../serverStore/findStore';
 import type { ExtractTask } from '../../../transfer/threads/transferTasks';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
 import { inParallel } from '../../../util/async/inParallel';
+import { assertExportAllowed } from '../../run/assertStaysEncrypted';
 import { reportProgress, withoutMessages, type OperationContext } from '../../run/operationContext';
-import { assertPlaintextAllowed } from '../../run/plaintextPolicy';
 import { RunMeter } from '../../run/runMeter';
 import { openBackup, type OpenedBackup } from '../../source/openBackup';
 import { chooseStreams } from '../plan/chooseStreams';
@@ -82,8 +81,7 @@ async function verifyAndExtract(
 ): Promise<ExtractionResult> {
   const { chosen, absent, gaps, warnings } = await chooseStreams(backup, request.streams, ctx.signal);
   // Unlike a server's data directory, an archive looks like a backup, and is passed on like one.
-  if (destination.as === 'tgz' && chosen.some(({ archivePath }) => archivePath?.endsWith(encryptedSuffix)))
-    await assertPlaintextAllowed(ctx.plaintextPolicy, 'export', `The backup ${backup.path} is encrypted.`);
+  if (destination.as === 'tgz') await assertExportAllowed(backup.path, chosen, ctx);
   const results = absent.map(({ name, error }) => toFailedResult(name, error));
   const overrides = request.config === undefined ? {} : { config: request.config };
   let verified: SourceVerification[];

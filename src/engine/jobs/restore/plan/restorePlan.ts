@@ -338,6 +338,8 @@ export interface ReplacementEffect {
   changedConsumers: number;
   /** Number of those consumers that move back, and can deliver acknowledged messages again. */
   rewoundConsumers: number;
+  /** Names of all existing consumers. */
+  consumers: string[];
 }
 
 /** An existing stream that had never held a message when the plan was created. */

@@ -58,11 +58,13 @@ export function listStreamActions(
           target: { ...restoreTarget, restoreAction: 'replace' },
         }
       : { name: 'restoreStream', label: t('Restore…'), target: restoreTarget };
-  const canRepair = repair?.loss !== undefined && repair.actionIfNamed !== 'none';
+  // The repair of a deleted stream also returns the later messages of its mirror.
+  const canRepair = repair !== undefined && repair.actionIfNamed !== 'none' && (repair.loss !== undefined || !live);
   const actions: (MapAction | false)[] = [
     backUp,
     report?.clustered === true &&
-      live?.hasSingleCopy === true && { name: 'scaleReplicas', label: t('Scale Replicas…'), target: { stream } },
+      live?.verdict === 'healthy' &&
+      live.replicas === 1 && { name: 'scaleReplicas', label: t('Scale Replicas…'), target: { stream } },
     canRepair && { name: 'restoreLostStreams', label: t('Restore Lost Stream…'), target: { stream } },
     backup !== undefined && restore,
     command?.id === 'promoteMirror' && { name: 'promoteMirror', label: t('Promote Mirror…'), target: { stream } },

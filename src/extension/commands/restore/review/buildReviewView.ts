@@ -51,15 +51,12 @@ export function buildReviewView(review: RestoreReview): ReviewView {
   const { server, caution } = review.plannedTarget ?? {};
   const restorable = rows.flatMap((row) => review.planOf(row)?.planned ?? []).filter(isRestorable);
   const chosen = review.choices.flatMap(({ action, row }) => (action === 'skip' ? [] : row));
+  const names = formatStreamNameOrCount((chosen.length > 0 ? chosen : rows).map(({ stream }) => stream));
   const stop = adviseStoppingClients(restorable);
   return {
     revision: review.revision,
     title: toDisplayText(
-      t(
-        'Restore {0} into {1}',
-        formatStreamNameOrCount((chosen.length > 0 ? chosen : rows).map(({ stream }) => stream)),
-        context,
-      ),
+      isCopy(review) ? t('Copy {0} into {1}', names, context) : t('Restore {0} into {1}', names, context),
     ),
     subtitles: [
       t('From {0}.', joinWithAnd([...new Set(rows.map(({ from }) => from.name))])),
@@ -88,7 +85,7 @@ export function buildReviewView(review: RestoreReview): ReviewView {
       t('Stream'),
       t('Action'),
       t('Now on the server'),
-      t('In the backup'),
+      isCopy(review) ? t('To copy') : t('In the backup'),
       t('Messages to remove'),
       t('Effect on consumers'),
     ],
@@ -100,6 +97,10 @@ export function buildReviewView(review: RestoreReview): ReviewView {
     refreshLabel: t('Refresh'),
     isLocked: review.phase === 'confirming',
   };
+}
+
+function isCopy({ rows }: RestoreReview): boolean {
+  return rows.every(({ from }) => from.passing);
 }
 
 /** Describes the filter for streams that differ. It has their number once every stream has been compared. */
@@ -209,7 +210,13 @@ function summarizeReview(review: RestoreReview): Pick<ReviewView, 'status' | 'bu
   });
   const isUpdateOnly = actions.has('update') && ![...actions].some(isUpload);
   const isMergeOnly = actions.has('merge') && [...actions].filter(isUpload).length === 1;
-  const harmless = isUpdateOnly ? t('Preview Changes') : isMergeOnly ? t('Merge') : t('Restore');
+  const harmless = isUpdateOnly
+    ? t('Preview Changes')
+    : isMergeOnly
+      ? t('Merge')
+      : isCopy(review)
+        ? t('Copy')
+        : t('Restore');
   const label = isDestructive ? t('Delete and Replace') : harmless;
   return {
     status: {
@@ -292,7 +299,7 @@ function describePlan(review: RestoreReview): string {
       planned.filter((each) => each.action === 'skip' && each.merge !== undefined && !isRestorable(each)),
       (names) => t('The backup has nothing to add to {0}.', names),
     ),
-    restorable.length === 0 ? [] : describeUploads(restorable),
+    restorable.length === 0 ? [] : describeUploads(restorable, isCopy(review)),
     about(updates.get(true) ?? [], (names) =>
       t('The configuration changes to {0} are shown in a separate plan.', names),
     ),
@@ -307,10 +314,19 @@ function describePlan(review: RestoreReview): string {
     .join(' ');
 }
 
-function describeUploads(streams: readonly PlannedStream[]): string[] {
+function describeUploads(streams: readonly PlannedStream[], areCopied: boolean): string[] {
   const messages = streams.reduce((sum, each) => sum + outlineStream(each).returning, 0);
   const bytes = streams.reduce((sum, { expected }) => sum + expected.bytes, 0);
   const names = formatStreamNameOrCount(streams.map(({ name }) => name));
+  if (areCopied)
+    return [
+      t(
+        '{0} will be copied: {1}, {2}, and any that arrive until you confirm.',
+        names,
+        countOf(messages, 'message'),
+        formatBytes(bytes),
+      ),
+    ];
   return [
     t('{0} will be restored: {1}, {2}.', names, countOf(messages, 'message'), formatBytes(bytes)),
     streams.some(({ upload }) => upload?.source.isManifestUnreadable)

@@ -1,6 +1,7 @@
 import {
   isChanged,
   isOvertaken,
+  needsConfirmation,
   originStreamNamesOf,
   toBackupError,
   type BackupError,
@@ -234,6 +235,34 @@ export class RestoreReview {
       ...new Set(this.choices.flatMap(({ action, row }) => (isUpload(action) ? row.from.name : []))),
     ];
     return { plan: hasUploads ? this.planner.merge() : undefined, updates, sourceNames };
+  }
+
+  /**
+   * Plans an approved review again with other backups, and keeps it locked meanwhile. Returns undefined and unlocks it unless the
+   * new plan has the same actions, and needs no other confirmation.
+   */
+  async approveAgain(
+    { plan }: ApprovedRestore,
+    describe: (row: ReviewRow) => RowBackup,
+  ): Promise<ApprovedRestore | undefined> {
+    const summarize = (each: RestorePlan | undefined) =>
+      each?.streams
+        .map((stream) => [stream.name, stream.action, needsConfirmation(stream), stream.unanswered].join())
+        .sort()
+        .join();
+    for (const row of this.rows) Object.assign(row, describe(row));
+    this.choices = readChoices(this.rows, this.target.streams, this.target.isStandalone);
+    this.planner.update(
+      this.choices.flatMap(({ request }) => request ?? []),
+      0,
+      () => false,
+    );
+    await this.planner.settle();
+    this.resume();
+    const approved = this.approve(this.revision);
+    if (summarize(approved?.plan) === summarize(plan)) return approved;
+    this.resume();
+    return undefined;
   }
 
   /** Unlocks the review after the user has declined a confirmation. */

@@ -91,6 +91,11 @@ export class ReviewPlanner {
     this.restart(delayMs);
   }
 
+  /** Resolves when every requested row has a result, unless the requests change first. */
+  async settle(): Promise<void> {
+    await this.work;
+  }
+
   /** Cancels planning and drops all requests and results. Resolves when their plans are discarded. */
   async clear(): Promise<void> {
     this.requests = new Map();

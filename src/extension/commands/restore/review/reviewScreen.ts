@@ -62,6 +62,8 @@ export interface ReviewOptions {
   gaps?: readonly string[];
   /** A catalog that the command has just read. The review does not read that context's catalog again. */
   catalog?: Catalog;
+  /** Returns a newer snapshot for all rows, if the streams that are being copied have changed. */
+  renewSource?: () => Promise<ReviewSource | undefined>;
 }
 
 interface ReviewRequest<Confirmation, Result> extends ReviewOptions {
@@ -120,6 +122,8 @@ export class ReviewScreen {
       readTarget: async () => {
         // The user may have repaired the backup too.
         backups.reload();
+        const renewed = await readRenewed(request, backups);
+        if (renewed !== undefined) for (const row of rows) Object.assign(row, renewed(row));
         const current = await this.readTarget(context);
         const repairs = await request.repair?.planAgain();
         await this.followPlan(review, backups, repairs ?? []);
@@ -136,7 +140,7 @@ export class ReviewScreen {
     let settle: (approved: ApprovedRestore | undefined) => void = () => undefined;
     const panel = openWebviewPanel({
       page: 'restoreReview',
-      title: t('Restore into {0}', context),
+      title: request.renewSource ? t('Copy into {0}', context) : t('Restore into {0}', context),
       buildView: () => buildReviewView(review),
       onMessage: (message) => {
         const approved = this.handleMessage(review, backups, message);
@@ -161,8 +165,16 @@ export class ReviewScreen {
         const confirmation = (await this.ensureKeyFor(approved)) ? await request.confirm(approved) : undefined;
         // The prompt can stay open for a long time too.
         if (confirmation !== undefined && (await review.confirmUnchanged()) && isOpen) {
-          panel.dispose();
-          return await withOptionNames(optionLabels, () => request.run(approved, confirmation));
+          const renewed = await readRenewed(request, backups);
+          const current = renewed ? await review.approveAgain(approved, renewed) : approved;
+          if (current !== undefined && isOpen) {
+            panel.dispose();
+            return await withOptionNames(optionLabels, () => request.run(current, confirmation));
+          }
+          if (isOpen)
+            this.notifier.warn(
+              t('Nothing was copied yet, because the new snapshot changed the plan. Review it again.'),
+            );
         }
         review.resume();
       }
@@ -341,6 +353,14 @@ async function readRows(request: ReviewOptions & Pick<ReviewRequest<never, never
     }
   }
   return { rows, encryptions };
+}
+
+/** Returns the function that gives a row its part of a newer snapshot, if there is one. */
+async function readRenewed({ renewSource }: ReviewOptions, backups: ReviewBackups) {
+  const source = await renewSource?.();
+  if (source === undefined) return undefined;
+  const { describe } = await backups.read(source);
+  return (row: ReviewRow) => ({ ...describe(row.stream, undefined), sources: [source] });
 }
 
 /** Returns an empty listing if the user may not list streams. The plan then finds each existing stream. */
