@@ -26,7 +26,7 @@ const exitCodeRows: Row[] = [
   ['2    invalid', 'An option or a confirmation is missing, unknown or invalid'],
   ['3    incomplete', 'Part of the result is missing or unverified'],
   ['4    damaged', 'The backup is damaged, or failed a drill'],
-  ['5    drifted', 'The server differs from the files'],
+  ['5    drifted', 'The server, files or backups differ'],
   ['6    overdue', 'A stream has no good backup, or none that is recent enough'],
   ['7    reset', 'A data loss is neither repaired nor accepted'],
   ['8    degraded', 'A stream is lost or needs an action'],

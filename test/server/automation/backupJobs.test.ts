@@ -145,7 +145,7 @@ describe('backup jobs of the command-line tool', () => {
     assert.match((await run(4, 'verify')).out, /manifest\.json is missing/);
     assert.equal((await runForResult<BackupStatus>(4, 'status')).unreadableSets.length, 1);
     assert.match((await run(0, 'list')).out, / good\n.* damaged +no readable manifest\n/);
-    // The name of an unreadable set does not tell whether it is older than a backup of the same second.
+    // The name of an unreadable set does not show whether it is older than a backup of the same second.
     await eventually(() => assert.ok(formatSetFolderName(new Date()) > basename(directory)));
     await backUp();
     await run(0, 'status');

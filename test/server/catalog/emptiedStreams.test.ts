@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { nanos, RetentionPolicy } from 'nats';
 import type { BackupResult } from '../../../src/engine';
+import { withoutNameSuffix } from '../../support/disk/backupSetFixtures';
 import { testKey } from '../../support/encryption/testKeys';
 import { eventually } from '../../support/eventually';
 import { useToolSite, type ToolSite } from '../../support/history/toolSite';
@@ -223,7 +224,10 @@ for (const version of natsServerVersions) {
       const [acceptance] = listLog();
       const newest = await site.backUp();
       await prune();
-      assert.deepEqual([site.listSets(), listLog().includes(acceptance ?? assert.fail())], [[old, newest], false]);
+      assert.deepEqual(
+        [site.listSets().map(withoutNameSuffix), listLog().includes(acceptance ?? assert.fail())],
+        [[old, newest].map(withoutNameSuffix), false],
+      );
       await site.run(0, 'status');
     });
   });

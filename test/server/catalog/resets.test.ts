@@ -10,6 +10,7 @@ import { removeFromStreams, type Removal } from '../../../src/engine/jobs/delete
 import { assessBackup } from '../../../src/engine/jobs/backup/assessBackup';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import { verifyBackup } from '../../../src/engine/jobs/sets/verify/verify';
+import { withoutNameSuffix } from '../../support/disk/backupSetFixtures';
 import { flipBit } from '../../support/disk/flipBit';
 import { useTempDir } from '../../support/disk/tempDir';
 import { deletedSetDirectories, runPrune } from '../../support/engine/catalogRun';
@@ -201,11 +202,11 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     const first = await backUp();
     const second = await backUp();
     assert.deepEqual([first.missingStreams, first.resets, second.missingStreams], [['OLD'], undefined, undefined]);
-    assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 })), [first.directory]);
+    assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 })), [last.directory, first.directory]);
     const report = await assess();
     assert.deepEqual(
-      [report.onlyInBackups?.[0]?.lastVerifiedBackup.directory, findOpenResets(report)],
-      [last.directory, []],
+      [withoutNameSuffix(report.onlyInBackups?.[0]?.lastVerifiedBackup.directory ?? ''), findOpenResets(report)],
+      [withoutNameSuffix(last.directory ?? ''), []],
     );
   });
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
 import type { BackupResult } from '../../../src/engine';
+import { withoutNameSuffix } from '../../support/disk/backupSetFixtures';
 import { useToolSite, type ToolSite } from '../../support/history/toolSite';
 
 describe('the backups of an account whose applications delete and purge streams', () => {
@@ -16,7 +17,7 @@ describe('the backups of an account whose applications delete and purge streams'
     await site.delete('IMPORT');
     sets.push(await site.backUp());
     await prune('--keep-deleted', '1d');
-    assert.deepEqual(site.listSets(), sets);
+    assert.deepEqual(site.listSets().map(withoutNameSuffix), sets.map(withoutNameSuffix));
     assert.match(await prune('--keep-deleted', '1ms'), /last backup of .*IMPORT/);
     assert.deepEqual(site.listSets(), sets.slice(1));
   });
@@ -31,10 +32,10 @@ describe('the backups of an account whose applications delete and purge streams'
     }
     sets.push(await site.backUp(), await site.backUp());
     await site.run(0, 'prune', '--keep-last', '2', '--yes');
-    assert.deepEqual(site.listSets(), sets);
+    assert.deepEqual(site.listSets().map(withoutNameSuffix), sets.map(withoutNameSuffix));
     const status = await site.run(0, 'status');
     assert.match(status, /Prune keeps 2 backup sets \(\d.*B\).*--keep-deleted/);
-    assert.match(status, new RegExp(`^  ${basename(sets[0] ?? '')} .*IMPORT_1`, 'm'));
+    assert.match(status, new RegExp(`^  ${basename(withoutNameSuffix(sets[0] ?? ''))}-0.*IMPORT_1`, 'm'));
     await prune('--keep-deleted', '1ms');
     assert.deepEqual(site.listSets(), sets.slice(-1));
     assert.doesNotMatch(await site.run(0, 'status'), /IMPORT|Prune keeps/);

@@ -47,7 +47,7 @@ describe(`the command-line tool after nats-server ${version} has lost a part of 
     const latest = site.listSets().at(-1);
     await prune();
     assert.deepEqual(site.listSets(), [complete, latest]);
-    assert.match(await site.run(0, 'status'), /ORDERS: It lost messages before[^]*Prune 30 days after the loss/);
+    assert.match(await site.run(0, 'status'), /ORDERS: It lost messages before[^]*Repair or accept the loss/);
     await site.wipe();
     assert.ok((await site.run(0, 'restore', '--yes')).includes(`The lost messages are in ${complete}`));
   });

@@ -37,12 +37,7 @@ describe('the reduction of a chain in a bucket', () => {
     const copy = restorePoints.find(
       ({ stream, condition, contents }) => stream === 'OLD' && condition === 'good' && contents?.messages === 51,
     );
-    await succeed(location, [
-      'verify',
-      copy?.directory ?? assert.fail(JSON.stringify(restorePoints)),
-      '--stream',
-      'OLD',
-    ]);
+    await succeed(location, ['verify', copy?.directory ?? assert.fail(JSON.stringify(restorePoints))]);
     return sets.map(({ directory }) => restorePoints.filter((point) => point.directory === directory).length).sort();
   }
 

@@ -71,3 +71,8 @@ export async function createAbandonedSet(backupFolder: string, stagingFolder: st
   renameSync(path, moved);
   return moved;
 }
+
+/** Replaces the name of a set by its time, which a reduced set shares with its original. */
+export function withoutNameSuffix(set: string): string {
+  return set.replace(/Z-\d+$/, 'Z');
+}

@@ -26,7 +26,7 @@ describe('the restore points before partial losses', () => {
     return set;
   }
 
-  it('are only the fullest and the newest if a stream halves repeatedly, each for 30 days', async () => {
+  it('are the two latest if a stream halves repeatedly, and the fullest for 30 days', async () => {
     await driver.change({ kind: 'create', stream: 'A', streamKind: 'interest' });
     const sets: string[] = [];
     for (const count of [50, 500, 100, 30]) sets.push(await loseBacklog(count));
@@ -34,9 +34,9 @@ describe('the restore points before partial losses', () => {
       for (let night = 0; night < nights; night += 1) await runNight();
       return (await driver.listSets('main')).slice(0, -1);
     };
-    assert.deepEqual(await listHeldAfter(25), [sets[1], sets[3]]);
-    assert.deepEqual(await listHeldAfter(1), [sets[3]]);
-    assert.deepEqual(await listHeldAfter(4), []);
+    assert.deepEqual(await listHeldAfter(25), sets.slice(1));
+    assert.deepEqual(await listHeldAfter(1), sets.slice(2));
+    assert.deepEqual(await listHeldAfter(4), sets.slice(2));
   });
 
   it('are all kept if no limit explains the losses', async () => {

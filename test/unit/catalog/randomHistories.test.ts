@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, globSync } from 'node:fs';
+import { join } from 'node:path';
 import { acceptResets } from '../../../src/engine/catalog/acceptResets';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { recordDecryption } from '../../../src/engine/catalog/logs/decryptionLog';
 import { recordObservations } from '../../../src/engine/catalog/recordObservations';
 import { encodeSample } from '../../../src/engine/catalog/streamSample';
+import { withoutNameSuffix } from '../../support/disk/backupSetFixtures';
 import { flipBit } from '../../support/disk/flipBit';
 import { useTempDir } from '../../support/disk/tempDir';
 import { deletedSetDirectories, runPrune } from '../../support/engine/catalogRun';
@@ -205,6 +207,10 @@ class HistorySimulation {
       monthly: random.intBelow(3),
     };
     this.deletedSetCount += deletedSetDirectories(await runPrune(this.folder, rule, { now: this.now + 2 })).length;
+    for (const point of this.points.filter(({ directory }) => !existsSync(directory))) {
+      const [reduced] = globSync(`${withoutNameSuffix(point.directory)}-0*/data/${point.stream}`);
+      if (reduced !== undefined) point.directory = join(reduced, '..', '..');
+    }
     this.points = this.points.filter(({ directory }) => existsSync(directory));
     for (const [description, point] of required) {
       assert.ok(

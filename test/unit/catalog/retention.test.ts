@@ -22,7 +22,7 @@ describe('retention', () => {
   const plan = (rule: RetentionRule) => planPruning({ folders: [temp()], rule, now });
   /** Returns the indexes of the sets that a rule keeps, in the order in which they were added. */
   const getKeptIndexes = async (rule: RetentionRule) =>
-    (await plan(rule)).flatMap(({ action, directory }) => (action === 'keep' ? sets.indexOf(directory) : [])).sort();
+    (await plan(rule)).flatMap(({ action, directory }) => (action !== 'remove' ? sets.indexOf(directory) : [])).sort();
 
   it('keeps the newest keepLast backups', async () => {
     for (const day of ['12-20', '12-21', '12-22']) await addSet(day, { A: fullStream, B: fullStream });

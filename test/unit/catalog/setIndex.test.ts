@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, join, relative, sep } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { checkStatus, pruneSets } from '../../../src/engine';
@@ -146,13 +146,19 @@ describe('the index of sets', () => {
     await writeHistory((index) => (index === 2 ? { A: stream, B: stream } : { A: stream }));
     await falsify(sets[2]!, ({ points }) => points.pop());
     await prune(2);
-    assert.deepEqual(sets.filter(existsSync), [sets[2], sets[8], sets[9]]);
+    assert.deepEqual(sets.filter(existsSync), [sets[8], sets[9]]);
+    assertHasLastCopyOfB();
   });
 
   it('does not make a prune rely on a backup that only the index has', async () => {
     await writeHistory((index) => (index === 2 ? { A: stream, B: stream } : { A: stream }));
     await falsify(sets[8]!, ({ points }) => points.push({ ...points[0]!, stream: 'B' }));
     await prune(1);
-    assert.deepEqual(sets.filter(existsSync), [sets[2], sets[9]]);
+    assert.deepEqual(sets.filter(existsSync), [sets[9]]);
+    assertHasLastCopyOfB();
   });
+
+  function assertHasLastCopyOfB(): void {
+    assert.equal(globSync(`${sets[2]}-0*/data/B/*.s2`).length, 1);
+  }
 });

@@ -19,7 +19,8 @@ export function listFollowerFilters(follower: StreamConfig, origin: string, filt
 function transformFilter(filter: string, { src, dest }: JsonObject): string | undefined {
   const source = typeof src === 'string' && src !== '' ? src : '>';
   if (typeof dest !== 'string' || dest === '' || !subjectsOverlap(filter, source)) return undefined;
-  const [own, pattern] = [filter.split('.'), source.split('.')];
+  const own = filter.split('.');
+  const pattern = source.split('.');
   const captured = pattern.flatMap((token, index) =>
     token !== '*' ? [] : own[index] === undefined || own[index] === '>' ? '*' : own[index],
   );

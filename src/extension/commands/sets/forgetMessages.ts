@@ -1,5 +1,5 @@
 import { BackupError, describeErasure, identifySource, planErasure, undoErasure } from '../../../engine';
-import { bucketOf, isSubjectFilter, parentOf, streamNameOf } from '../../../engine/helpers';
+import { isSubjectFilter, parentOf, streamNameOf } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -24,11 +24,11 @@ export function createForgetMessagesCommand({
       throw new BackupError('invalidOption', t('{0} is not a backup set. Select a backup.', source));
     const location = requireLocationOf(parentOf(set.path), set.context);
     const place = { location, context: set.context, otherLocations: undoFolders.operationLocations() };
-    const omitted = keys.length > 0 ? { keys, subjects: [] } : await promptForOmission(title, stream);
-    if (omitted === undefined) return;
+    const subjects = keys.length > 0 ? [] : await promptForSubject(title);
+    if (subjects === undefined) return;
     // The plan is used after its run has ended, which is safe because recording it needs no thread.
     const plan = await runner.run(t('Searching the backups of {0}', stream), (ctx) =>
-      planErasure({ ...place, streams: [stream], ...omitted }, ctx),
+      planErasure({ ...place, streams: [stream], keys, subjects: [subjects].flat() }, ctx),
     );
     if (plan.isRecorded) return notifier.info(t('These messages are already forgotten.'));
     const remark = t(
@@ -64,21 +64,11 @@ function readSelection({ sources, entries = [] }: Selection): { source: string; 
   return { source: first.source, stream: first.stream, keys: entries.map(({ name }) => name) };
 }
 
-async function promptForOmission(
-  title: string,
-  stream: string,
-): Promise<{ keys: string[]; subjects: string[] } | undefined> {
-  const isBucket = bucketOf(stream) !== undefined;
-  const text = await promptForText(title, {
-    prompt: isBucket
-      ? t('Enter the key or object that you have purged on the server before the latest backup')
-      : t('Enter the subject that you have purged on the server before the latest backup (* and > are wildcards)'),
+async function promptForSubject(title: string): Promise<string | undefined> {
+  return await promptForText(title, {
+    prompt: t('Enter the subject that you have purged on the server before the latest backup (* and > are wildcards)'),
     value: '',
-    validate: (each) => {
-      if (isBucket) return each === '' ? t('Enter a name.') : undefined;
-      return isSubjectFilter(each) ? undefined : t('Type a subject such as orders.new, orders.* or orders.>.');
-    },
+    validate: (text) =>
+      isSubjectFilter(text) ? undefined : t('Type a subject such as orders.new, orders.* or orders.>.'),
   });
-  if (text === undefined) return undefined;
-  return isBucket ? { keys: [text], subjects: [] } : { keys: [], subjects: [text] };
 }

@@ -4,6 +4,7 @@ import { withReadLock } from '../../../../src/engine/backupSet/location/location
 import { acceptResets } from '../../../../src/engine/catalog/acceptResets';
 import { readCatalog } from '../../../../src/engine/catalog/catalogReader';
 import { deleteSet } from '../../../../src/engine/jobs/sets/prune/assessSetDeletion';
+import { withoutNameSuffix } from '../../../support/disk/backupSetFixtures';
 import { flipBit } from '../../../support/disk/flipBit';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { deletedSetDirectories, readRestorePoints, runPrune } from '../../../support/engine/catalogRun';
@@ -93,7 +94,8 @@ describe('pruneSets', () => {
     for (let day = 2; day <= 6; day += 1) {
       await writeSet(temp(), dateOf(day), { A: fullStream });
       const sets = await runPrune(temp(), { keepLast: 1, keepDeletedDays: 3 }, { now: dateOf(day) });
-      for (const { directory, lastBackupOf } of sets) if (lastBackupOf) released.push([day, directory, lastBackupOf]);
+      for (const { directory, lastBackupOf } of sets)
+        if (lastBackupOf) released.push([day, withoutNameSuffix(directory), lastBackupOf]);
     }
     assert.deepEqual(released, [[5, last, ['GONE']]]);
   });

@@ -35,7 +35,7 @@ export async function isExplainedLoss(
   );
 }
 
-/** Returns whether a stream removes messages in its normal operation, so that only the judgement can tell a loss. */
+/** Returns whether a stream removes messages in its normal operation, so that a missing message does not prove a loss. */
 function removesMessages({ config }: StreamSample): boolean {
   const limits = ['max_age', 'max_msgs', 'max_bytes', 'max_msgs_per_subject', 'allow_rollup_hdrs', 'allow_msg_ttl'];
   return (config['retention'] ?? 'limits') !== 'limits' || limits.some((field) => Number(config[field]) > 0);
