@@ -55,7 +55,7 @@ describe('a year of an encrypted, incremental job to a bucket, managed as the ma
     async function passNights(...daysAgo: number[]): Promise<void> {
       for (const day of daysAgo) {
         site.travelTo(day);
-        for (const subject of ['orders.c8.new', 'logs.a']) await site.publish(subject, 30);
+        for (const subject of ['orders.c8.new', 'logs.a']) await site.publish(subject, 2);
         const set = await site.backUp(0, '--incremental', '--recipient', testKey.recipient);
         const { messages } = await readStream(site.url(), 'ORDERS');
         expected.set(
@@ -71,7 +71,7 @@ describe('a year of an encrypted, incremental job to a bucket, managed as the ma
     await passNights(365, 358, 351);
     const invoices = await readStream(site.url(), 'INVOICES');
     await site.delete('INVOICES');
-    await passNights(330, 300, 270, 240, 210, 180, 150, 120, 90, 60, 45, 30, 21, 14);
+    await passNights(...Array.from({ length: 34 }, (_, index) => 344 - 10 * index));
     await follow('--stream INVOICES');
     await site.publish('orders.c7.paid', 3);
     await passNights(10);
