@@ -101,7 +101,7 @@ describe('Keys and objects in the workbench', () => {
       await vscode.readRowTooltip('Backups', /notes/, 'bucket-tooltip'),
       /^\*\*notes\*\* \$\(bug\) \[a\] ?\(b\)\.md/,
     );
-    const entries = ['Open', 'Diff with Server', 'Show History', 'Save As…', 'Restore…'];
+    const entries = ['Open', 'Diff with Server', 'Show History', 'Save As…', 'Restore…', 'Forget Messages…'];
     assert.deepEqual(await vscode.readMenuEntries('Backups', /^reports/), entries);
     await (await vscode.treeRow('Backups', /^reports/)).locator('.label-name').click();
     await eventually(async () => assert.match(await vscode.editorText(), /The content is binary/));

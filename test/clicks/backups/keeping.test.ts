@@ -77,6 +77,8 @@ describe('the contents of backups, controlled in the Backups view', () => {
     await vscode.quickInput.getByText('only reduced').waitFor();
     await vscode.screenshot('prune-reduce');
     await vscode.quickInput.getByRole('button', { name: 'OK' }).click();
+    await vscode.waitForInputPrompt(/cannot be moved to the trash/);
+    await vscode.typeInput('delete');
     await vscode.waitForNotification(/reduced 1/);
     await vscode.screenshot('prune-reduced');
     assert.deepEqual(site.listContents(location), ['OLD', 'KV_USERS PAY']);

@@ -12,7 +12,7 @@ describe('stored reduced sets, erasures and rewritten sets', () => {
   const site = useKeepingSite();
 
   for (const location of ['main', 'plain', 'rewritten'])
-    it(`restore from the location ${location}${location === 'plain' ? '' : ' @quick'}`, async () => {
+    it(`restore from the location ${location}${location === 'main' ? ' @quick' : ''}`, async () => {
       await extract({ file: fixture, cwd: site.folder() });
       const flags = ['--directory', location, '--identity', 'old.key', '--yes'];
       await site.run(0, 'restore', site.listSets(location).at(-2)!, '--stream', 'PAY', ...flags);

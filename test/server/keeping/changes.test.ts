@@ -12,7 +12,7 @@ describe('what the backups of a location hold', () => {
   const put = (values: Record<string, string>) =>
     withBucket((kv) => Promise.all(Object.entries(values).map(([key, value]) => kv.put(key, value))));
 
-  it('is measured for each stream by list and the metrics @quick', async () => {
+  it('is measured for each stream by list and the metrics', async () => {
     for (const name of ['A', 'B']) await site.create(name);
     await site.publish('b.x', 500);
     for (let count = 0; count < 2; count++) await site.backUp();
@@ -28,7 +28,7 @@ describe('what the backups of a location hold', () => {
     );
   });
 
-  it('is compared by diff, which never prints a value @quick', async () => {
+  it('is compared by diff, which never prints a value', async () => {
     await site.create('A');
     await put({ same: 'secret', again: 'secret', changed: 'secret', deleted: 'secret' });
     const first = basename(await site.backUp());

@@ -20,7 +20,7 @@ describe('a copy of one stream', () => {
     await site.backUp(0, '--incremental');
   });
 
-  it('has only that stream and its chain, and adds only what is new @quick', async () => {
+  it('has only that stream and its chain, and adds only what is new', async () => {
     await site.run(0, ...hold);
     assert.match(await site.print(0, ...hold), /already has the 2 backup sets/);
     await site.publish('invoices.a');
@@ -37,7 +37,7 @@ describe('a copy of one stream', () => {
     );
   });
 
-  it('includes the safety backup of its deletion @quick', async () => {
+  it('includes the safety backup of its deletion', async () => {
     await site.publish('invoices.b', 3);
     await site.run(0, 'export', 'nats');
     for (const file of readdirSync(site.folder('nats'), { recursive: true, encoding: 'utf8' }))
@@ -49,7 +49,7 @@ describe('a copy of one stream', () => {
     assert.deepEqual(await site.count('INVOICES'), { 'invoices.a': 51, 'invoices.b': 3 });
   });
 
-  it('does not make a whole copy of the same sets incomplete @quick', async () => {
+  it('does not make a whole copy of the same sets incomplete', async () => {
     await site.run(0, ...hold);
     await site.run(0, 'copy', 'latest', 'held');
     await site.wipe();
@@ -85,7 +85,7 @@ for (const version of natsServerVersions.slice(1))
       await site.run(0, 'status', '--directory', 'new');
     });
 
-    it(`opens only with a new key, and its chain can be continued${quick}`, async () => {
+    it('opens only with a new key, and its chain can be continued', async () => {
       await backUpChain('--recipient', testKey.recipient);
       assert.match(await site.print(1, ...rekey), /private key of a new recipient/);
       await site.run(0, ...rekey, '--identity', 'new.key');
@@ -100,7 +100,7 @@ for (const version of natsServerVersions.slice(1))
       await site.run(0, 'status', '--directory', 'new');
     });
 
-    it(`has no byte of an erased message, and continues after an interruption${quick}`, async () => {
+    it('has no byte of an erased message, and continues after an interruption', async () => {
       await backUpChain();
       await site.purge('PAY', 'pay.c7');
       await site.runUnchecked('backup');

@@ -44,7 +44,7 @@ for (const version of natsServerVersions)
       }
     });
 
-    it(`return nothing to a repair or a merge, and report no loss${quick}`, async () => {
+    it('return nothing to a repair or a merge, and report no loss', async () => {
       assert.doesNotMatch(await site.print(0, 'status'), /repair|lost/);
       await site.run(0, 'repair', '--yes', '--confirm', '*');
       await site.run(0, 'restore', increment, '--stream', 'PAY', '--existing', 'merge', '--yes', '--confirm', 'PAY');
@@ -77,7 +77,7 @@ for (const version of natsServerVersions)
         assert.doesNotMatch((await site.run(0, 'messages', 'latest', 'PAY', '--directory', location)).out, /pay\.c7/);
     });
 
-    it(`have the messages again after --undo${quick}`, async () => {
+    it('have the messages again after --undo', async () => {
       const { id = '' } = (await site.list()).erasures?.[0] ?? {};
       assert.match(await site.print(0, 'list'), new RegExp(`^${id} +\\S+ +PAY +pay\\.c7\\.>$`, 'm'));
       assert.match(await site.print(2, 'forget', '--undo', id), /hides pay\.c7\.> in PAY[^]*--yes/);
@@ -148,7 +148,7 @@ describe('forget', () => {
     assert.deepEqual(await site.count('PAY'), { 'pay.c7.a': 3, 'pay.c8.a': 20 });
   });
 
-  it('keeps a loss open that is larger than the erasure, until a repair returns the rest @quick', async () => {
+  it('keeps a loss open that is larger than the erasure, until a repair returns the rest', async () => {
     await site.publish('pay.c9.a', 60);
     await site.backUp();
     for (const filter of ['pay.c7.>', 'pay.c8.>']) await site.purge('PAY', filter);
@@ -162,7 +162,7 @@ describe('forget', () => {
   });
 
   for (const [operation, ...args] of [
-    ['a repair @quick', 'repair'],
+    ['a repair', 'repair'],
     ['a replace', 'restore', '--existing', 'replace'],
   ])
     for (const erased of ['pay.c7.>', 'pay.c8.>'])
@@ -215,7 +215,7 @@ describe('forget', () => {
     assert.doesNotMatch((await site.run(0, 'messages', 'latest', 'PAY', '--directory', 'archive')).out, /pay\.c7/);
   });
 
-  it('stores no readable subject for encrypted backups, and needs their key @quick', async () => {
+  it('stores no readable subject for encrypted backups, and needs their key', async () => {
     await eraseOnServer('--recipient', testKey.recipient);
     assert.match(await site.print(1, ...confirmed), /--identity/);
     await site.run(0, ...confirmed, '--identity', 'old.key');

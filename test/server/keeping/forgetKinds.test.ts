@@ -12,7 +12,7 @@ for (const version of natsServerVersions.slice(1))
     const forget = (exitCode: number, stream: string, ...args: string[]) =>
       site.print(exitCode, 'forget', '--stream', stream, ...args, '--yes', '--confirm', stream);
 
-    it(`hides a key from get, its history, diff and a restore of keys${quick}`, async () => {
+    it('hides a key from get, its history, diff and a restore of keys', async () => {
       const withBucket = <T>(body: (kv: KV) => Promise<T>) =>
         site.withServer(async (nc) => await body(await nc.jetstream().views.kv('USERS', { history: 5 })));
       for (const key of ['c7', 'c8']) await withBucket((kv) => kv.put(key, `address of ${key}`));
@@ -36,7 +36,7 @@ for (const version of natsServerVersions.slice(1))
       assert.deepEqual(values, ['', 'address of c8']);
     });
 
-    it(`takes the chunks of an object with it${quick}`, async () => {
+    it('takes the chunks of an object with it', async () => {
       const withStore = <T>(body: (store: ObjectStore) => Promise<T>) =>
         site.withServer(async (nc) => await body(await nc.jetstream().views.os('SCANS')));
       for (const name of ['c7/passport', 'c8/passport'])
@@ -51,7 +51,7 @@ for (const version of natsServerVersions.slice(1))
       assert.equal((await withStore((store) => store.getBlob('c8/passport')))?.length, 300_000);
     });
 
-    it(`covers a mirror, once that is purged too${quick}`, async () => {
+    it('covers a mirror, once that is purged too', async () => {
       await site.create('PAY');
       await site.create('COPY', { mirror: { name: 'PAY' } });
       for (const subject of ['pay.c7', 'pay.c8']) await site.publish(subject, 5);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { cpSync, readFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { PruneBackupsResult } from '../../../src/engine';
 import { useKeepingSite } from '../../support/cli/useKeepingSite';
@@ -42,7 +42,7 @@ describe('a prune of sets that only a last copy needs', () => {
     assert.deepEqual(await readStream(site.url(), 'OLD'), original);
   });
 
-  it('leaves a set whole while the chain of a living stream needs it @quick', async () => {
+  it('leaves a set whole while the chain of a living stream needs it', async () => {
     await site.backUp(0, '--incremental');
     await site.delete('OLD');
     await site.publish('big.a');
@@ -51,7 +51,7 @@ describe('a prune of sets that only a last copy needs', () => {
     assert.deepEqual(site.listContents(), ['BIG KEPT OLD', 'BIG KEPT']);
   });
 
-  it('keeps the original if its archive is damaged @quick', async () => {
+  it('keeps the original if its archive is damaged', async () => {
     await site.backUp();
     await site.delete('OLD');
     await site.backUp();
@@ -61,21 +61,27 @@ describe('a prune of sets that only a last copy needs', () => {
     assert.deepEqual(site.listContents(), ['BIG KEPT OLD', 'BIG KEPT']);
   });
 
-  it('keeps the original chain if a reduced set of an interrupted prune is damaged @quick', async () => {
-    const original = await retireAfterChain();
-    cpSync(site.folder('backups'), site.folder('other'), { recursive: true });
-    await site.run(0, ...prune, '--directory', 'other');
-    const reduced = site
-      .listSets('other')
-      .slice(0, 2)
-      .map((set) => site.folder('backups', 'prod', basename(set)));
-    for (const set of reduced) cpSync(site.folder('other', 'prod', basename(set)), set, { recursive: true });
-    flipBit(reduced[0]!, 'OLD');
-    for (let count = 0; count < 3; count++) await site.run(0, ...prune);
-    assert.deepEqual(site.listContents(), ['OLD', 'OLD', 'BIG KEPT']);
-    await site.run(0, 'restore', '--stream', 'OLD', '--yes');
-    assert.deepEqual(await readStream(site.url(), 'OLD'), original);
-  });
+  for (const kind of ['base', 'increment'])
+    it(`keeps the original chain if the reduced ${kind} of an interrupted prune is damaged${kind === 'base' ? ' @quick' : ''}`, async () => {
+      const original = await retireAfterChain();
+      cpSync(site.folder('backups'), site.folder('other'), { recursive: true });
+      await site.run(0, ...prune, '--directory', 'other');
+      const reduced = site
+        .listSets('other')
+        .slice(0, 2)
+        .map((set) => site.folder('backups', 'prod', basename(set)));
+      for (const set of reduced) cpSync(site.folder('other', 'prod', basename(set)), set, { recursive: true });
+      flipBit(
+        reduced.find((set) =>
+          existsSync(join(set, 'data', 'OLD', kind === 'base' ? 'backup.json' : 'increment.json')),
+        )!,
+        'OLD',
+      );
+      for (let count = 0; count < 3; count++) await site.run(0, ...prune);
+      assert.deepEqual(site.listContents(), ['OLD', 'OLD', 'BIG KEPT']);
+      await site.run(0, 'restore', '--stream', 'OLD', '--yes');
+      assert.deepEqual(await readStream(site.url(), 'OLD'), original);
+    });
 
   it('reduces each set once if two prunes overlap', async () => {
     await retireAfterChain();
@@ -111,7 +117,7 @@ describe('a prune of sets that only a last copy needs', () => {
       await site.run(0, ...prune);
     });
 
-    it('keeps the set whole for 30 days, and then only that stream, without advising a repair @quick', async () => {
+    it('keeps the set whole for 30 days, and then only that stream, without advising a repair', async () => {
       assert.deepEqual(site.listContents(), ['BIG KEPT OLD', 'BIG KEPT OLD']);
       assert.match(await site.print(0, 'status'), /repair/);
       site.travelTo(0);
@@ -155,7 +161,7 @@ describe('a prune of sets that only a last copy needs', () => {
     assert.equal(await backUp(0), 1);
   });
 
-  it('prints only what it deletes if it runs unattended @quick', async () => {
+  it('prints only what it deletes if it runs unattended', async () => {
     const first = await site.backUp();
     for (let count = 0; count < 2; count++) await site.backUp();
     const printed = await site.print(0, 'prune', '--keep-last', '2', '--yes');

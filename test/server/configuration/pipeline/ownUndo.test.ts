@@ -42,7 +42,7 @@ describe('the undo of an apply', () => {
     assert.deepEqual([max_msgs, subjects, description, max_age], [100, ['orders.*', 'returns.*'], 'new', 2e12]);
   });
 
-  it('keeps a duplicate window that a later max_age restricts @quick', async () => {
+  it('keeps a duplicate window that a later max_age restricts', async () => {
     await create({ max_age: 3600e9 });
     const undo = await change({ 'orders.json': { ...orders, max_age: 60e9, max_msgs: 5 } });
     await update({ max_age: 90e9 });
@@ -51,7 +51,7 @@ describe('the undo of an apply', () => {
     assert.deepEqual([max_msgs, max_age, duplicate_window], [-1, 90e9, 60e9]);
   });
 
-  it('sets back subjects, sources and metadata by element @quick', async () => {
+  it('sets back subjects, sources and metadata by element', async () => {
     await create({
       subjects: ['orders.*', 'old'],
       sources: [{ name: 'A' }, { name: 'B' }],
@@ -78,7 +78,7 @@ describe('the undo of an apply', () => {
     assert.deepEqual(Object.fromEntries(metadata), { 'a.b': '1', gone: 'x', theirs: 'z' });
   });
 
-  it('leaves the stream of a changed consumer, and filters that have changed again @quick', async () => {
+  it('leaves the stream of a changed consumer, and filters that have changed again', async () => {
     await create({});
     await change({ 'worker.json': { ...worker, filter_subject: 'orders.a' } });
     const undo = await change({
@@ -94,7 +94,7 @@ describe('the undo of an apply', () => {
     assert.equal((await readStream()).config.max_msgs, 7);
   });
 
-  it('does not create a consumer that was deleted since @quick', async () => {
+  it('does not create a consumer that was deleted since', async () => {
     await create({});
     const undo = await change({ 'worker.json': { ...worker, max_deliver: 3 } });
     await withClient(url(), (_, jsm) => jsm.consumers.delete('ORDERS', 'worker'));
@@ -102,7 +102,7 @@ describe('the undo of an apply', () => {
     await assert.rejects(readWorker(), /not found/);
   });
 
-  it('sets back all values from a folder without a record, or from a copy @quick', async () => {
+  it('sets back all values from a folder without a record, or from a copy', async () => {
     await create({});
     const undo = await change({ 'orders.json': { ...orders, max_msgs: 50 } });
     const saved = lastUndoFolder();
@@ -117,7 +117,7 @@ describe('the undo of an apply', () => {
     }
   });
 
-  it('prints the merge of the deleted messages and the export of the files, while those are needed @quick', async () => {
+  it('prints the merge of the deleted messages and the export of the files, while those are needed', async () => {
     await create({}, 20);
     const undo = await change({ 'orders.json': { ...orders, max_msgs: 5 } });
     const output = await undo();
@@ -144,7 +144,7 @@ describe('an apply that deletes', () => {
   const { url, write, run, apply, plan, folder, runInShell } = useToolWithServer();
   const flags = ['--confirm', 'ORDERS', '--directory', 'backups'];
 
-  it('renames a stream with the steps that it prints @quick', async () => {
+  it('renames a stream with the steps that it prints', async () => {
     const republish = { src: 'orders.*', dest: 'copies.{{wildcard(1)}}' };
     write({ 'orders.json': { ...orders, republish }, 'worker.json': worker });
     await apply(0);
@@ -170,7 +170,7 @@ describe('an apply that deletes', () => {
     });
   });
 
-  it('takes one safety backup for the consumers of a stream @quick', async () => {
+  it('takes one safety backup for the consumers of a stream', async () => {
     const names = ['a', 'b', 'c'];
     write({ 'orders.json': orders });
     await apply(0);
@@ -188,7 +188,7 @@ describe('an apply that deletes', () => {
 describe('the deletion of several consumers of an interest stream', () => {
   const { url, write, apply, folder } = useToolWithServer();
 
-  it('takes another safety backup if messages arrive in between @quick', async () => {
+  it('takes another safety backup if messages arrive in between', async () => {
     write({ 'orders.json': { ...orders, retention: 'interest' } });
     await apply(0);
     const names = ['a', 'b', 'c', 'd'];
