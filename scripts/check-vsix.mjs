@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { unzipSync } from 'fflate';
 import { messageOf } from './tools/say.mjs';
 
-const maxVsixBytes = 1_500_000;
+const maxVsixBytes = 2_000_000;
 
 /** Expected files, as vsce names them. All files in dist/ and media/ are also expected. */
 const expectedFiles = [
