@@ -59,7 +59,7 @@ describe('a backup set that other software has touched', () => {
     assert.doesNotMatch(readFileSync(join(checkOutWithAutocrlf(), 'data', 'ORDERS', 'backup.json'), 'utf8'), /\r/);
   });
 
-  it('is intact, can be copied and restores after git converted its line endings @quick', async () => {
+  it('is intact, can be copied and restores after git converted its line endings', async () => {
     rmSync(temp('set', '.gitattributes'));
     const set = checkOutWithAutocrlf();
     assert.match(readFileSync(join(set, 'data', 'ORDERS', 'backup.json'), 'utf8'), /\r\n/);

@@ -34,9 +34,11 @@ export function useLocation(fixture: string, { path, recordedAt }: { path: strin
       assert.ok('result' in outcome, outcome.summary);
       return { status: outcome.status, ...outcome.result };
     },
+    /** Returns the sets that a prune keeps, each followed by its remaining streams if it is reduced. */
     listKeptSets: async () => {
       const planned = await planPruning({ folders: [temp(context)], rule: { keepLast: 1 }, now: recordedAt });
-      return planned.flatMap(({ action, directory }) => (action === 'keep' ? basename(directory) : [])).reverse();
+      const kept = planned.filter(({ action }) => action !== 'remove').reverse();
+      return kept.map(({ directory, keptStreams = [] }) => [basename(directory), ...keptStreams].join(' '));
     },
   };
 }

@@ -41,6 +41,7 @@ function describeIncidents({ folder, record }: Fixture): void {
     describe(`an open data loss recorded by ${commit} ${tierOfRelease(commit)}`, () => {
       const { pathOf, readStatus, listKeptSets } = useLocation(folder, loss);
       const [, beforeReset, afterReset, beforeDeletion, , beforePurge, , newest] = loss.sets;
+      const lastCopy = `${beforeDeletion} DELETED`;
       const readFindings = async () => {
         const { status, streams, notes } = await readStatus();
         const states = streams.map(({ name, state }) => `${name} ${state}`);
@@ -61,12 +62,12 @@ function describeIncidents({ folder, record }: Fixture): void {
       });
 
       it('keeps the last set before each change from being pruned', async () => {
-        assert.deepEqual(await listKeptSets(), [beforeReset, afterReset, beforeDeletion, beforePurge, newest]);
+        assert.deepEqual(await listKeptSets(), [beforeReset, afterReset, lastCopy, beforePurge, newest]);
       });
 
       it('can be accepted, which releases only the sets around the reset', async () => {
         assert.equal((await readStatus(['RECREATED'])).status, 'ok');
-        assert.deepEqual(await listKeptSets(), [beforeDeletion, beforePurge, newest]);
+        assert.deepEqual(await listKeptSets(), [lastCopy, beforePurge, newest]);
       });
 
       const storedIndex = readFileSync(join(folder, storedFolderName, loss.path, context, '.catalog', 'index.gz'));

@@ -74,7 +74,7 @@ eachServerTiered('an event store', (server) => {
     });
   }
 
-  it('is not advised to reuse sequences that a mirror has passed @quick', async () => {
+  it('is not advised to reuse sequences that a mirror has passed', async () => {
     await withClient(url(), (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' } }));
     assert.match(
       await operations['a replace']!('--dry-run'),

@@ -6,8 +6,8 @@ import { SeededRandom } from '../../support/mutation/seededRandom';
 
 const seedCount = Number(process.env['JETSTREAM_TEST_TRUE_HISTORIES'] ?? 1000);
 
-describe('the catalog in histories of keys, limits and consumers', () => defineTests(1, 50));
-describe('the catalog in more histories of keys, limits and consumers @full', () => defineTests(51, seedCount));
+describe('the catalog in histories of keys, limits and consumers', () => defineTests(1, 25));
+describe('the catalog in more histories of keys, limits and consumers @full', () => defineTests(26, seedCount));
 
 function defineTests(firstSeed: number, lastSeed: number): void {
   async function playSeeds(play: (history: ContentHistory) => Promise<void>, cancelsBackups: boolean): Promise<void> {

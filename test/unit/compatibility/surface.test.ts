@@ -59,7 +59,7 @@ describe('the public surface', () => {
     it(`detects that ${expected} @full`, () => assert.deepEqual(findBreaksAfter(change), [expected]));
   }
 
-  describe('with a removed flag, a lost value and another default', () => {
+  describe('with a removed flag, a lost value and another default @full', () => {
     const change = (surface: Surface): void => {
       delete surface.inputs['CLI backup']!.properties!['--no-data'];
       taskSchemaOf(surface).properties!['action']!.enum!.shift();

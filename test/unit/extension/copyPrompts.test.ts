@@ -11,6 +11,7 @@ describe('CopyPrompts', () => {
     const saved = { directory: temp('sets', '1'), streams: [{ name: 'ORDERS', outcome: 'backedUp', error }] };
     const services = {
       transfers: { backup: () => Promise.resolve(saved) },
+      backupSets: { setHidden: () => undefined },
       undoFolders: { findSafetyFolder: () => Promise.resolve(temp()) },
     };
     const restoreAs = mock.fn();

@@ -133,7 +133,7 @@ describe('the Recovery map', () => {
         return readStream(id).details?.actions.map(({ name }) => name);
       };
       assert.deepEqual(await listActions('UNSAVED'), ['backupStream', 'scaleReplicas']);
-      assert.deepEqual(await listActions('AUDIT'), ['backupStream', 'restoreStream']);
+      assert.deepEqual(await listActions('AUDIT'), ['backupStream', 'scaleReplicas', 'restoreStream']);
     });
 
     it('restore a lost stream from the backup that the assessment recommends', async () => {
