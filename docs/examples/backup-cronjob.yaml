@@ -1,5 +1,6 @@
 # Backs up every account each night, then prunes and checks the backups. The job fails if any step of backup-job.sh fails.
-# Set the image and the storage size, prepare the folders accounts and cluster as in "Run a nightly job", then run:
+# Set the image and your bucket, prepare accounts, cluster and bucket.env as in "Run a nightly job", then run:
+#   kubectl create secret generic jetstream-bucket --from-env-file=bucket.env
 #   kubectl create secret generic jetstream-accounts --from-file=accounts
 #   kubectl create secret generic jetstream-cluster --from-file=cluster
 #   kubectl create configmap jetstream-backup --from-file=backup-job.sh
@@ -9,7 +10,7 @@ kind: PersistentVolumeClaim
 metadata:
   name: jetstream-backups
 spec:
-  # Choose storage that survives the loss of the NATS servers' disks.
+  # Holds the safety backups of the restore Job, so it needs room for the streams that a repair merges.
   accessModes: [ReadWriteOnce]
   resources:
     requests:
@@ -46,7 +47,12 @@ spec:
                 - --context=/etc/jetstream-backup/accounts
                 - --system-context=/etc/jetstream-backup/cluster/system.json
                 - --recipients-file=/etc/jetstream-backup/cluster/recipients.txt
-                - --directory=/backups
+                # Archives wait in the container's /tmp until they are uploaded, so the node needs room for them.
+                - --directory=s3://acme-backups/nats
+                - --incremental
+                - --safety-directory=/backups
+              envFrom:
+                - secretRef: { name: jetstream-bucket }
               securityContext:
                 allowPrivilegeEscalation: false
                 capabilities: { drop: [ALL] }

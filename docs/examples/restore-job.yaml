@@ -1,6 +1,7 @@
 # Repairs every lost stream of one account. --confirm=* approves every merge, each with a safety backup, but no replace that can lose a message.
 # To see the plan first, replace --yes with --dry-run.
-# Set the image, NATS_URL and the account's --name, stop the applications, suspend the backups, then start the restore:
+# It uses the volume of backup-cronjob.yaml, and the secret with the bucket's credentials.
+# Set the image, your bucket, NATS_URL and the account's --name, stop the applications, suspend the backups, then start the restore:
 #   kubectl patch cronjob jetstream-backup --patch '{"spec": {"suspend": true}}'
 #   kubectl create secret generic jetstream-restore --from-file=restore.creds --from-file=key.txt
 #   kubectl create --filename restore-job.yaml
@@ -35,7 +36,15 @@ spec:
       containers:
         - name: restore
           image: registry.example.com/jetstream-backup:latest
-          args: [repair, --directory=/backups, --name=orders, '--confirm=*', --yes]
+          args:
+            - repair
+            - --directory=s3://acme-backups/nats
+            - --name=orders
+            - --safety-directory=/backups
+            - --confirm=*
+            - --yes
+          envFrom:
+            - secretRef: { name: jetstream-bucket }
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }

@@ -14,7 +14,7 @@ import { startCluster } from '../../support/servers/cluster';
 import { publishSubjectsOf } from '../../support/servers/documentedRoles';
 import { createOperatorWithAccounts } from '../../support/servers/operator';
 import { connectTestClient } from '../../support/servers/testClient';
-import { newestVersion, repositoryRoot } from '../../support/servers/tools';
+import { natsServerPath, newestVersion, repositoryRoot } from '../../support/servers/tools';
 import { readGauges } from '../../support/servers/useTenants';
 import { useS3Server } from '../../support/storage/s3Server';
 import { writeContextFiles } from '../../support/vscode/contextFiles';
@@ -25,7 +25,7 @@ describe("the manual's nightly job", () => {
   const s3 = useS3Server();
   const page = readPage('docs/automation.md');
   const section = /^## Run a nightly job[^]*?^##/m.exec(page)?.[0] ?? '';
-  const [contextFile = '', job = '', repair = ''] = [...section.matchAll(/```\w+\n([^]*?)```/g)].map(
+  const [contextFile = '', , job = '', drill = '', repair = ''] = [...section.matchAll(/```\w+\n([^]*?)```/g)].map(
     ([, code = '']) => code,
   );
   const names = ['billing', 'orders', 'shipping'];
@@ -70,7 +70,7 @@ describe("the manual's nightly job", () => {
       await nc.jetstream().publish('EVENTS', account);
     });
 
-  /** Evaluates the page's two expressions, and returns the labels of the series for which one holds. */
+  /** Evaluates the page's first two expressions, and returns the labels of the series for which one holds. */
   function listAlerts(): string[] {
     assert.match(
       page,
@@ -84,12 +84,22 @@ describe("the manual's nightly job", () => {
     });
   }
 
+  /** Evaluates the page's expression for drills, and returns the accounts for which it holds. */
+  function listOverdueDrills(): string[] {
+    assert.match(page, /^time\(\) - jetstream_backup_last_drill_success_timestamp_seconds > 9 \* 86400$/m);
+    return Object.entries(readGauges(folder('jetstream.prom')))
+      .filter(([series, value]) => series.startsWith('last_drill_success') && Date.now() / 1000 - value > 9 * 86400)
+      .map(([series]) => /context="(\w+)"/.exec(series)?.[1] ?? '');
+  }
+
   beforeEach(async function () {
     // Other systems lack the program `timeout`.
     if (process.platform !== 'linux') this.skip();
     location = await s3.newLocation();
     for (const name of ['bin', 'accounts', 'cluster']) mkdirSync(folder(name));
     symlinkSync(toolFile, folder('bin', 'jetstream-backup'));
+    // The drill downloads nothing if it finds the version of the backup.
+    symlinkSync(natsServerPath(newestVersion), folder('bin', 'nats-server'));
     symlinkSync(join(repositoryRoot, 'docs', 'examples', 'backup-job.sh'), folder('bin', 'backup-job.sh'));
   });
 
@@ -100,7 +110,7 @@ describe("the manual's nightly job", () => {
       const context = contextFile.replace('accounts/orders', path).replace('nats://nats.example.com:4222', url);
       writeFileSync(folder(`${path}.json`), toLocalPaths(context));
     };
-    const allow = publishSubjectsOf('Back up');
+    const allow = publishSubjectsOf('Back up incrementally');
     for (const name of names) {
       await addStream(url, name);
       writeContext(`accounts/${name}`, operator.createUser(name, { allow }).creds);
@@ -114,6 +124,9 @@ describe("the manual's nightly job", () => {
       archives.map((key) => `${key.split('/')[0]} ${key.slice(-4)}`),
       names.map((name) => `${name} .age`),
     );
+    assert.deepEqual(listOverdueDrills(), names);
+    writeFileSync(folder('key.txt'), testKey.identity);
+    await runScript(0, drill);
 
     writeContext(
       'accounts/billing',
@@ -122,9 +135,9 @@ describe("the manual's nightly job", () => {
     await addStream(url, 'analytics');
     assert.match(await runScript(3, job), /Backed up 2 of 3 accounts\. Failed: billing\.[^]*status exited with 6/);
     assert.deepEqual(listAlerts(), ['context="billing"', 'account="analytics"']);
+    assert.deepEqual(listOverdueDrills(), []);
 
     const newUrl = await startOperatorCluster();
-    writeFileSync(folder('key.txt'), testKey.identity);
     for (const name of names) {
       writeFileSync(folder(`new-${name}.creds`), operator.createUser(name).creds);
       writeContextFiles(folder(), { [`new-${name}`]: { url: newUrl, creds: folder(`new-${name}.creds`) } });

@@ -20,11 +20,14 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { testKey } from '../../support/encryption/testKeys';
 import { toolFile } from '../../support/engine/useTool';
 import { eventually } from '../../support/eventually';
+import { readPage } from '../../support/manual';
+import { extractQuotedSubjects, permissionsSectionOf } from '../../support/servers/documentedRoles';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/network/relay';
 import { createOperatorSetup } from '../../support/servers/operator';
 import { connectTestClient } from '../../support/servers/testClient';
-import { natsServerVersions } from '../../support/servers/tools';
+import { natsServerPath, natsServerVersions } from '../../support/servers/tools';
+import { useS3Server } from '../../support/storage/s3Server';
 
 describe('the deployment examples', () => {
   const folder = useTempDir();
@@ -33,11 +36,15 @@ describe('the deployment examples', () => {
   const { creds } = operator.createUser('backup');
 
   const script = readExample('backup-job.sh');
+  const exampleLocation = 's3://acme-backups/nats';
+  /** The real bucket of a test. Without one, a folder stands in for the bucket of the examples. */
+  let bucket: { location: string; variables: Record<string, string> } | undefined;
 
   beforeEach(function () {
     // Other systems lack the program `timeout`.
     if (process.platform !== 'linux') this.skip();
-    for (const name of ['storage', 'bin', 'accounts', 'cluster']) mkdirSync(folder(name));
+    bucket = undefined;
+    for (const name of ['storage', 'volume', 'bin', 'accounts', 'cluster']) mkdirSync(folder(name));
     symlinkSync(toolFile, folder('bin', 'jetstream-backup'));
     for (const name of ['user.creds', 'restore.creds']) writeFileSync(folder(name), creds);
     writeFileSync(folder('system.creds'), operator.createSystemUser().creds);
@@ -48,10 +55,11 @@ describe('the deployment examples', () => {
 
   async function startServer(version = natsServerVersions.at(-1) ?? '') {
     const options = { version, config: operator.config };
-    const { url } = cleanUp(await startNatsServer(options), (server) => server.stop());
+    const server = cleanUp(await startNatsServer(options), (started) => started.stop());
+    const { url } = server;
     const authenticator = credsAuthenticator(Buffer.from(creds));
     const nc = cleanUp(await connectTestClient({ servers: url, authenticator }), (client) => client.close());
-    return { url, js: nc.jetstream(), jsm: await nc.jetstreamManager() };
+    return { url, log: () => server.log(), js: nc.jetstream(), jsm: await nc.jetstreamManager() };
   }
 
   async function startServerWithOrder(version?: string) {
@@ -61,9 +69,9 @@ describe('the deployment examples', () => {
     return server;
   }
 
-  /** Starts an example's command. Only the server's address and the mounted paths differ from the example. */
-  function startJob({ command, env, storage, secrets, scriptFile }: ExampleJob, url: string) {
-    assert.ok(command.includes(`--directory=${storage}`), 'The job does not use the persistent folder.');
+  /** Starts an example's command. Only the addresses and the mounted paths differ from the example. */
+  function startJob({ command, env, storage, hasBucketVariables, secrets, scriptFile }: ExampleJob, url: string) {
+    assert.ok(command.includes(`--directory=${exampleLocation}`), 'The job does not use the bucket.');
     for (const [path] of [...command, ...Object.values(env)].join(' ').matchAll(/\/etc\/\S+/g))
       assert.ok(
         secrets.some((each) => path.startsWith(each)),
@@ -72,11 +80,15 @@ describe('the deployment examples', () => {
     writeFileSync(folder('accounts', 'orders.json'), JSON.stringify({ url, creds: folder('user.creds') }));
     writeFileSync(folder('cluster', 'system.json'), JSON.stringify({ url, creds: folder('system.creds') }));
     const toLocalPath = (word: string) =>
-      word.replace('/etc/jetstream-backup', folder()).replace(`=${storage}`, `=${folder('storage')}`);
+      word
+        .replace(/\/etc\/jetstream-(backup|drill)|^\/var\/(tmp|cache)/, folder())
+        .replace(`=${storage}`, `=${folder('volume')}`)
+        .replace(exampleLocation, bucket?.location ?? folder('storage'));
     const variables = {
       ...Object.fromEntries(
         Object.entries(env).map(([name, value]) => [name, name === 'NATS_URL' ? url : toLocalPath(value)]),
       ),
+      ...(hasBucketVariables && bucket?.variables),
       HOME: folder('home'),
       XDG_CONFIG_HOME: folder('home'),
       PATH: [folder('bin'), dirname(process.execPath), '/usr/bin', '/bin'].join(delimiter),
@@ -180,10 +192,59 @@ describe('the deployment examples', () => {
     });
   }
 
+  describe('with a bucket and the backup user of the manual', () => {
+    const s3 = useS3Server();
+    const drillExamples = {
+      'the CronJob': () => readKubernetesJob('drill-cronjob.yaml'),
+      'the systemd service': () => readSystemdJob('jetstream-drill.service'),
+    };
+
+    beforeEach(async () => {
+      const names = readPage('docs/automation.md').match(/\bAWS_\w+(?==)/g) ?? assert.fail('bucket.env is not shown');
+      const variables = Object.fromEntries(names.map((name) => [name, s3.env[name] ?? assert.fail(name)]));
+      bucket = { location: await s3.newLocation(), variables };
+      const [, publish = ''] = permissionsSectionOf('Example: a backup user').split('publish:');
+      writeFileSync(
+        folder('user.creds'),
+        operator.createUser('backup', { allow: extractQuotedSubjects(publish) }).creds,
+      );
+      // The drill downloads nothing if it finds the version of the backup.
+      symlinkSync(natsServerPath(natsServerVersions.at(-1) ?? ''), folder('bin', 'nats-server'));
+    });
+
+    for (const title of ['the CronJob', 'the systemd service'] as const) {
+      it(`write an increment with ${title}, drill it, and merge it after a wipe`, async () => {
+        const { url, log, js, jsm } = await startServerWithOrder();
+        // An increment that is most of its stream would become a full backup.
+        for (let count = 0; count < 20; count++) await js.publish('orders', 'earlier');
+        await runJob(0, backupExamples[title](), url);
+        await js.publish('orders', 'in the increment');
+        await runJob(0, backupExamples[title](), url);
+        assert.doesNotMatch(log(), /Violation/);
+        const keys = await s3.keys(bucket?.location ?? '');
+        assert.equal(keys.filter((key) => key.endsWith('/increment.arc.s2.age')).length, 1, keys.join('\n'));
+
+        assert.match(await runJob(0, drillExamples[title](), url), /drill passed .*22 messages compared/);
+
+        await jsm.streams.delete('ORDERS');
+        await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] });
+        await js.publish('orders', 'after the wipe');
+        await runJob(0, readKubernetesJob('restore-job.yaml'), url);
+        const messages = await Promise.all([22, 23].map((seq) => jsm.streams.getMessage('ORDERS', { seq })));
+        assert.deepEqual(
+          messages.map((message) => message.string()),
+          ['in the increment', 'after the wipe'],
+        );
+        assert.equal(readdirSync(folder('volume', 'orders')).filter(isSetFolderName).length, 1);
+        await runJob(0, backupExamples[title](), url);
+      });
+    }
+  });
+
   it('give each command of the script only its own flags, with their separate values', async () => {
     const { url } = await startServerWithOrder();
     const job = readSystemdJob('jetstream-backup.service');
-    const command = [...job.command, '--exclude', 'TMP_*', '--exclude-account', 'test', '--incremental', '--quiet'];
+    const command = [...job.command, '--exclude', 'TMP_*', '--exclude-account', 'test', '--quiet'];
     await runJob(0, { ...job, command }, url);
   });
 
@@ -195,7 +256,7 @@ describe('the deployment examples', () => {
     assert.equal(listSets().length, 2);
   });
 
-  for (const name of ['backup-cronjob.yaml', 'restore-job.yaml']) {
+  for (const name of ['backup-cronjob.yaml', 'drill-cronjob.yaml', 'restore-job.yaml']) {
     it(`have the fields that restricted Pod Security requires in ${name}`, () => {
       const { securityContext: pod, containers } = readJobSpec(name).template.spec;
       assert.deepEqual([pod.runAsNonRoot, pod.seccompProfile], [true, { type: 'RuntimeDefault' }]);
@@ -278,7 +339,7 @@ describe('the deployment examples', () => {
   });
 
   it('have units that systemd accepts', function () {
-    const units = ['jetstream-backup.service', 'jetstream-backup.timer'];
+    const units = ['jetstream-backup', 'jetstream-drill'].flatMap((name) => [`${name}.service`, `${name}.timer`]);
     // systemd checks that the program exists.
     for (const unit of units)
       writeFileSync(folder(unit), readExample(unit).replace(/^ExecStart=\S+/m, `ExecStart=${process.execPath}`));
@@ -287,7 +348,7 @@ describe('the deployment examples', () => {
     });
     if (error !== undefined) this.skip();
     // An unknown key is only a warning. Warnings about the machine's other units do not count.
-    assert.doesNotMatch(stderr, /jetstream-backup/);
+    assert.doesNotMatch(stderr, /jetstream-/);
     assert.equal(status, 0, stderr);
   });
 });

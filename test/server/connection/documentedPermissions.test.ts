@@ -50,9 +50,12 @@ const config = `
   no_auth_user: admin`;
 
 describe('docs/reference/permissions.md', () => {
-  it('gives the example user the permissions of a backup', () => {
+  it('gives the example user the permissions of an incremental backup', () => {
     const example = extractQuotedSubjects(permissionsSectionOf('Example: a backup user'));
-    assert.deepEqual(example.sort(), [...documentedSubscriptions, ...publishSubjectsOf('Back up')].sort());
+    assert.deepEqual(
+      example.sort(),
+      [...documentedSubscriptions, ...publishSubjectsOf('Back up incrementally')].sort(),
+    );
   });
 });
 

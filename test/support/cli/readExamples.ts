@@ -8,8 +8,10 @@ import { repositoryRoot } from '../servers/tools';
 export interface ExampleJob {
   command: string[];
   env: Record<string, string>;
-  /** The persistent folder that the command can write to. */
-  storage: string;
+  /** The persistent folder that the command can write to, if any. */
+  storage: string | undefined;
+  /** Whether the command gets the variables of `bucket.env`. */
+  hasBucketVariables: boolean;
   /** The files and folders in which the example's instructions put credentials and keys. */
   secrets: string[];
   /** The path at which the example's instructions put `backup-job.sh`, if any. */
@@ -23,6 +25,7 @@ interface Container {
   args: string[];
   securityContext?: object;
   env?: { name: string; value: string }[];
+  envFrom?: { secretRef: { name: string } }[];
   volumeMounts: { name: string; mountPath: string }[];
 }
 
@@ -75,7 +78,7 @@ export function readKubernetesJob(name: string): ExampleJob {
   const spec = readJobSpec(name);
   const { containers, volumes } = spec.template.spec;
   assert.equal(containers.length, 1);
-  const { command = entryPoint, args, env = [], volumeMounts } = containers[0] ?? assert.fail();
+  const { command = entryPoint, args, env = [], envFrom = [], volumeMounts } = containers[0] ?? assert.fail();
   const findMount = (isMatch: (volume: (typeof volumes)[number]) => boolean) =>
     volumeMounts.find((mount) => mount.name === volumes.find(isMatch)?.name)?.mountPath;
   // The instructions at the top of the file create the secrets and the ConfigMap.
@@ -87,11 +90,14 @@ export function readKubernetesJob(name: string): ExampleJob {
     );
   });
   const [, configMapName] = /create configmap (\S+) --from-file=backup-job\.sh/.exec(text) ?? [];
+  const [, bucketSecret] =
+    /secret generic (\S+) --from-env-file=bucket\.env/.exec(readExample('backup-cronjob.yaml')) ?? [];
   const scriptFolder = configMapName && findMount((volume) => volume.configMap?.name === configMapName);
   return {
     command: [...command, ...args],
     env: Object.fromEntries(env.map((variable) => [variable.name, variable.value])),
-    storage: findMount((volume) => volume.persistentVolumeClaim !== undefined) ?? assert.fail(`${name} has no storage`),
+    storage: findMount((volume) => volume.persistentVolumeClaim !== undefined),
+    hasBucketVariables: envFrom.some(({ secretRef }) => secretRef.name === bucketSecret),
     secrets,
     scriptFile: scriptFolder && `${scriptFolder}/backup-job.sh`,
     secondsPerAttempt: (spec.activeDeadlineSeconds ?? Infinity) / (spec.backoffLimit + 1),
@@ -104,12 +110,15 @@ export function readSystemdJob(name: string): ExampleJob {
   const valuesOf = (key: string) => [...text.matchAll(new RegExp(`^${key}=(.*)`, 'gm'))].map(([, value = '']) => value);
   assert.equal(valuesOf('ExecStart').length, 1);
   const [timeout] = valuesOf('TimeoutStartSec');
+  const [stateFolder] = valuesOf('StateDirectory');
+  const scriptFolder = /install backup-job\.sh (\S+)/.exec(text)?.[1];
   return {
     command: valuesOf('ExecStart').join().split(' '),
     env: Object.fromEntries(valuesOf('Environment').map((entry) => entry.split('=') as [string, string])),
-    storage: `/var/lib/${valuesOf('StateDirectory').join()}`,
-    secrets: [/chown -R \S+ (\S+)/.exec(text)?.[1] ?? ''],
-    scriptFile: `${/install backup-job\.sh (\S+)/.exec(text)?.[1]}backup-job.sh`,
+    storage: stateFolder && `/var/lib/${stateFolder}`,
+    hasBucketVariables: valuesOf('EnvironmentFile').includes('/etc/jetstream-backup/bucket.env'),
+    secrets: [...text.matchAll(/^# +(?:chown|install) .*?(\/etc\/\S+)/gm)].map(([, path = '']) => path),
+    scriptFile: scriptFolder && `${scriptFolder}backup-job.sh`,
     secondsPerAttempt: timeout === undefined ? Infinity : toSeconds(timeout),
   };
 }
