@@ -8,10 +8,19 @@ import { scriptModule } from '../../support/scriptModule';
 import { findRepeats, groupByCase, serverFileNameOf } from '../../support/serverMatrix';
 import { repositoryRoot } from '../../support/servers/tools';
 
-/** An entry of knownFaults.json. Its key is the bold name of a fault on one of the pages, without the period. */
+/**
+ * An entry of knownFaults.json. Its key names the fault. If a user may have to act, the key is the bold name of a row in
+ * the manual, without the period. Any other entry describes its fault itself.
+ */
 interface FaultTest {
+  /** The circumstances and effects that the name omits. */
+  details?: string;
+  /** The affected versions of nats-server, in the manual's notation. Present only if the manual has no row for the fault. */
+  versions?: string;
+  /** What the product does about the fault. */
+  workaround?: string;
   suite: 'unit' | 'server';
-  /** A regular expression that matches the full title of the test. */
+  /** A regular expression that matches the full title of the test. Pass it to `npm test -- --<suite> --grep`. */
   grep: string;
   /** Server versions on which the test was seen to fail with our workaround removed. */
   failsWithoutWorkaroundOn?: string[];
@@ -32,21 +41,20 @@ function hasFault({ failsWithoutWorkaroundOn, demonstratedOn, fixedIn = [] }: Fa
   return !isFixed && (failsWithoutWorkaroundOn ?? demonstratedOn ?? []).some(isSameMinor);
 }
 
-const pages = ['docs/reference/known-faults.md', 'docs/development/workarounds.md'];
-
 const read = (path: string) => readFileSync(join(repositoryRoot, path), 'utf8');
 
 describe('the documentation of NATS faults', () => {
   const faultTests = JSON.parse(read('test/unit/docs/knownFaults.json')) as Record<string, FaultTest>;
 
-  it('lists the same faults as knownFaults.json and the races that the comparison excuses', () => {
-    const names = pages
-      .flatMap((page) => read(page).split('\n'))
+  it('lists the faults that knownFaults.json does not describe, and the races that the comparison excuses', () => {
+    const names = read('docs/reference/known-faults.md')
+      .split('\n')
       .filter((line) => line.startsWith('|') && !/^\| (Fault|-+) +\|/.test(line))
       .map((row) => /^\| \*\*(.+?)\.\*\*/.exec(row)?.[1] ?? row);
     assert.ok(names.length > 0);
     const races = knownRaces.map(({ row }) => row.replace(/\.$/, ''));
-    assert.deepEqual(names.sort(), [...Object.keys(faultTests), ...races].sort());
+    const undescribed = Object.keys(faultTests).filter((name) => faultTests[name]?.versions === undefined);
+    assert.deepEqual(names.sort(), [...undescribed, ...races].sort());
   });
 
   it('has an existing test for every fault @full', async () => {
