@@ -6,9 +6,8 @@ import { formatText } from '../tools/formatText.mjs';
 
 /**
  * @typedef {{ type: string, short?: string, value?: string, multiple?: true, help: string }} Flag
- * @typedef {{ flag: string, unless?: string, acceptsSource: boolean, ownFlags?: string[], flags: string[] }} Mode
  * @typedef {{ arguments: string[], description: string, connects?: true, isLocal?: true, flags: string[],
- *   flagHelp?: Record<string, string>, modes?: Mode[] }} CommandSpec
+ *   flagHelp?: Record<string, string> }} CommandSpec
  * @typedef {{ commandTable: Record<string, CommandSpec> }
  *   & Record<'flags' | 'commonFlags' | 'connectionFlags' | 'storageFlags', Record<string, Flag>>} CommandLine
  * @typedef {{ default: unknown, scope?: string, minimum?: number, maximum?: number, description?: string,
@@ -114,7 +113,6 @@ function renderFlags({ commandTable, flags, commonFlags, connectionFlags, storag
       ...(own.length > 0 ? [renderFlagTable(own, spec.flagHelp)] : []),
       `It ${own.length > 0 ? 'also ' : ''}accepts ${new Intl.ListFormat('en-GB').format(accepted)}.`,
       ...(spec.isLocal ? ['It accepts no object storage flags.'] : []),
-      ...(spec.modes === undefined ? [] : [renderModes(spec.modes)]),
     ];
   });
   const groups = {
@@ -125,15 +123,6 @@ function renderFlags({ commandTable, flags, commonFlags, connectionFlags, storag
   };
   const shared = Object.entries(groups).flatMap(([heading, names]) => [`## ${heading}`, renderFlagTable(names)]);
   return [...commands, ...shared].join('\n\n');
-}
-
-/** @param {Mode[]} modes */
-function renderModes(modes) {
-  const rows = modes.map(({ flag, unless, acceptsSource, ownFlags = [], flags }) => {
-    const accepted = [...(acceptsSource ? ['A source'] : []), ...[...ownFlags, ...flags].map((name) => `--${name}`)];
-    return [`--${flag}${unless ? ` without --${unless}` : ''}`, accepted.join(', ')].map(toMarkdown);
-  });
-  return renderTable(['With', 'It accepts only the common, connection and storage flags, and these'], rows);
 }
 
 /** @returns {Promise<CommandLine>} */

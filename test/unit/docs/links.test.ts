@@ -80,6 +80,18 @@ describe('the documentation', () => {
     assert.deepEqual(brokenLinks, []);
   });
 
+  it("links from no user's page to a developer's page", () => {
+    const isForDevelopers = (page: string) => /^(CONTRIBUTING|ARCHITECTURE|docs\/development\/)/.test(page);
+    // The benchmarks name the command that measured them.
+    const userPages = pages.filter(
+      (page) => page.startsWith('docs/') && !isForDevelopers(page) && !page.endsWith('benchmarks.md'),
+    );
+    assert.deepEqual(
+      links.filter(({ page, target }) => userPages.includes(page) && isForDevelopers(target)),
+      [],
+    );
+  });
+
   it('lists every reference page in its index', () => {
     const listedPages = links.filter(({ page }) => page === 'docs/README.md').map(({ target }) => target);
     assert.deepEqual(

@@ -41,7 +41,10 @@ export interface S3Call {
 const maxAttempts = 7;
 /** Attempts for a service that has never replied, whose address is probably wrong. */
 const minAttempts = 2;
-/** Attempts that may stall. Each has already waited long. No limit depends on how long a transfer takes. */
+/**
+ * Attempts that may stall. Each has already waited long, so a stalled upload can take about 16 minutes to fail. No limit
+ * depends on how long a transfer takes.
+ */
 const maxStalledAttempts = 3;
 const firstRetryDelayMs = 100;
 const maxRetryDelayMs = 3200;

@@ -21,6 +21,9 @@ export interface PlannedIncrement extends StreamRead {
 /**
  * Takes the backups of a run that use a temporary consumer instead of a snapshot. Their files are not flushed. If a
  * method cannot back up a stream in this way, it returns a sentence that explains why.
+ *
+ * On nats-server 2.9, the increment of a stream whose restore has skipped sequences waits 30 seconds and then becomes a
+ * full backup, until the stream has a new message.
  */
 export class IncrementTaker {
   private readonly smallReads = new InFlightLimiter({ streams: maxSmallTransfersPerWorker, bytes: maxInFlightBytes });

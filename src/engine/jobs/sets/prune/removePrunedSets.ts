@@ -20,7 +20,10 @@ export interface RemovalOptions extends Pick<PruneRequest, 'operationLocations'>
 
 type Removal = RemovalOptions & { checker: ReplacementChecker; locks: PruneLocks; reader: CatalogReader };
 
-/** Maximum number of sets that are removed from a bucket concurrently, after one check. */
+/**
+ * Maximum number of sets that are removed from a bucket concurrently, after one check. An interrupted prune can leave
+ * that many intact sets, which the next one removes after ten minutes.
+ */
 const maxBatchSize = 8;
 /**
  * Number of kept sets whose check is allowed for each removal from a bucket. With more, some batches check only the restore

@@ -139,6 +139,8 @@ function describeConsumerEffects(effects: readonly ConsumerEffect[]): PlanNote[]
     const labels = consumers.map((each) => `${each.name} (${groupDigits(each.count)})`);
     return listAfter(opening, labels).map((text) => ({ kind, text, consumers }));
   };
+  // A merge only names the workers that may acknowledge late, and does not wait for them. They keep taking further jobs, and
+  // publishers would be rejected for that time.
   const slow = effects.flatMap(({ name, mayAcknowledgeLate }) => (mayAcknowledgeLate ? name : []));
   return [
     ...count(
