@@ -81,6 +81,10 @@ jobs:
       - uses: actions/download-artifact@v8
         with:
           name: vsix
+      # If the publisher cannot use trusted publishing, use Microsoft Entra ID:
+      # 1. Create a managed identity with a federated credential for this repository's environment "marketplaces".
+      # 2. Add the identity to the publisher as a member with the Contributor role.
+      # 3. Set the environment's variables AZURE_CLIENT_ID and AZURE_TENANT_ID.
       - if: vars.AZURE_CLIENT_ID != ''
         uses: azure/login@v3
         with:
@@ -108,6 +112,12 @@ jobs:
         env:
           OVSX_PAT: ${{ secrets.OVSX_PAT }}
 
+  # npm allows trusted publishing only for a package that exists, so this job fails in the first release:
+  # 1. Download the run's artifact "tarball", and publish it from your own account with
+  #    npm publish ./jetstream-backup-<version>.tgz
+  # 2. In the package's settings on npm, add a trusted publisher for this repository, the workflow release.yml and the
+  #    environment "marketplaces". Under "Allowed actions", select "npm publish", because this job does not stage releases.
+  # 3. Choose "Re-run failed jobs". The job finds its file on npm, and the release continues.
   npm:
     needs: full
     runs-on: ubuntu-latest

@@ -37,7 +37,8 @@ export async function startBrowser() {
 }
 
 async function getLaunchOptions() {
-  // The headless shell has no browser UI, which Chromium renders even without a window.
+  // The headless shell has no browser UI, which Chromium renders even without a window, so it uses less CPU time.
+  // The variable CHROMIUM overrides that choice.
   const [shell] = process.env['CHROMIUM'] ? [] : findOnPath('chromium-headless-shell');
   return { executablePath: shell ?? (await getChromium()), args: chromiumFlags };
 }

@@ -32,6 +32,8 @@ const liveStreamCount = 2500;
 const restoredStreamCount = 600;
 const allStreamNames = Array.from({ length: 10_000 }, (_, index) => `STREAM_${index}`);
 
+// Stalls can exceed the limit during activation, and with 10,000 streams, because VS Code transfers a whole branch of a
+// tree at once.
 describe('the extension host thread', () => {
   let folder: string;
   let server: NatsServer;
