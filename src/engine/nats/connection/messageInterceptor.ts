@@ -1,12 +1,31 @@
 /** A handler for a message's subject, reply subject and data. The data is valid only until the handler returns. */
 type InPlaceHandler = (subject: string, reply: string | undefined, data: Uint8Array) => void;
 
-interface InterceptedMessage {
-  take: InPlaceHandler;
+/** A received message as the server sent it. */
+export interface MessageBytes {
+  subject: Buffer;
+  /** Untrusted reply subject, with one character for each byte (Latin-1). Empty if there is none. */
+  reply: string;
+  headers: Uint8Array;
+  body: Uint8Array;
+}
+
+interface Interception {
+  /** Whether messages with headers are intercepted too. */
+  acceptsHeaders: boolean;
+  maxBytes: number;
+  take(line: MessageLine, data: Buffer): void;
+}
+
+/** The protocol line of a message. Its subjects have one character for each byte. */
+interface MessageLine {
   subject: string;
   reply: string | undefined;
+  headerSize: number;
   size: number;
 }
+
+type InterceptedMessage = MessageLine & { interception: Interception };
 
 const lineFeed = 0x0a;
 /**
@@ -23,7 +42,7 @@ const maxLineBytes = 1024 * 1024;
  * of gigabytes of such messages.
  */
 export class MessageInterceptor {
-  private readonly handlers = new Map<string, InPlaceHandler>();
+  private readonly handlers = new Map<string, Interception>();
   /** The start of an incomplete line. It is a copy, because the input buffer is reused. */
   private incompleteLine: Buffer | undefined;
   /** Remaining payload bytes of the current message. */
@@ -42,12 +61,31 @@ export class MessageInterceptor {
   constructor(private readonly forward: (bytes: Uint8Array) => void) {}
 
   /**
-   * Starts intercepting a subscription's messages.
+   * Starts intercepting a subscription's messages that have no headers.
    *
    * @param id Subscription ID as sent to the server.
    */
   add(id: number, take: InPlaceHandler): void {
-    this.handlers.set(String(id), take);
+    const decode = (text: string) => Buffer.from(text, 'latin1').toString();
+    this.handlers.set(String(id), {
+      acceptsHeaders: false,
+      maxBytes: maxMessageBytes,
+      take: ({ subject, reply }, data) => take(decode(subject), reply && decode(reply), data),
+    });
+  }
+
+  /** Starts intercepting all messages of a subscription. Each gets its own copy of the bytes. */
+  addForBytes(id: number, take: (message: MessageBytes) => void): void {
+    this.handlers.set(String(id), {
+      acceptsHeaders: true,
+      // A stream can add headers to a message of the maximum size.
+      maxBytes: 2 * maxMessageBytes,
+      take: ({ subject, reply = '', headerSize }, data) => {
+        const bytes = Buffer.from(data);
+        const headers = bytes.subarray(0, headerSize);
+        take({ subject: Buffer.from(subject, 'latin1'), reply, headers, body: bytes.subarray(headerSize) });
+      },
+    });
   }
 
   /** Stops intercepting a subscription. Its later messages are forwarded. */
@@ -107,22 +145,24 @@ export class MessageInterceptor {
     const isHeaderlessMessage = line[0] === 0x4d;
     if (!isHeaderlessMessage && line[0] !== 0x48) return false;
     // Split only on these characters, because a name may contain other whitespace.
-    const tokens = line.toString('utf8').match(/[^ \t\r\n]+/g) ?? [];
+    const tokens = line.toString('latin1').match(/[^ \t\r\n]+/g) ?? [];
     const size = Number(tokens.at(-1));
     // Forward a malformed line, so that the client reports the error.
     if (!Number.isSafeInteger(size) || size < 0) return false;
     this.remainingBytes = size;
     const [, subject = '', id = ''] = tokens;
-    const take = isHeaderlessMessage ? this.handlers.get(id) : undefined;
-    if (take === undefined) return false;
-    if (size > maxMessageBytes) throw new Error(`the server announced an oversized message of ${size} bytes`);
-    this.message = { take, subject, reply: tokens.length > 4 ? tokens[3] : undefined, size };
+    const interception = this.handlers.get(id);
+    if (interception === undefined || !(isHeaderlessMessage || interception.acceptsHeaders)) return false;
+    if (size > interception.maxBytes) throw new Error(`the server announced an oversized message of ${size} bytes`);
+    const reply = tokens.length > (isHeaderlessMessage ? 4 : 5) ? tokens[3] : undefined;
+    const headerSize = isHeaderlessMessage ? 0 : Number(tokens.at(-2));
+    this.message = { interception, subject, reply, headerSize, size };
     if (size === 0) this.consumeFragment(this.message, line.subarray(0, 0));
     return true;
   }
 
   private consumeFragment(message: InterceptedMessage, piece: Buffer): void {
-    const { take, subject, reply, size } = message;
+    const { size } = message;
     let data = piece;
     if (piece.length < size) {
       if (this.reassemblyBuffer.length < size) this.reassemblyBuffer = Buffer.allocUnsafeSlow(size);
@@ -132,6 +172,6 @@ export class MessageInterceptor {
     if (this.remainingBytes > 0) return;
     this.message = undefined;
     this.expectsTerminator = true;
-    take(subject, reply, data);
+    message.interception.take(message, data);
   }
 }

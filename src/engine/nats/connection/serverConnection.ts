@@ -1,12 +1,13 @@
 import type { Msg, NatsConnection, ServerInfo, Status, Subscription } from 'nats';
 import { ErrorCode, NatsError } from 'nats/lib/nats-base-client/core';
 import { MsgHdrsImpl } from 'nats/lib/nats-base-client/headers';
-import type { MsgImpl, NatsConnectionImpl } from 'nats/lib/nats-base-client/internal_mod';
+import type { NatsConnectionImpl } from 'nats/lib/nats-base-client/internal_mod';
 import { BackupError, ContextError } from '../../errors';
 import type { ConnectionSettings, Credentials } from '../../model';
 import { minSubscriptions, subscriptionLimitError, subscriptionsPerTransfer } from './accountLimits';
 import type { ClientLink } from './clientLink';
 import { toConnectionLostError } from './connectErrors';
+import type { MessageBytes, MessageInterceptor } from './messageInterceptor';
 import { assertReadOnlyRequest } from './readOnly';
 import { toNatsError } from './requestErrors';
 import { isApiReply, ServerRequest } from './serverRequest';
@@ -63,15 +64,6 @@ export interface ReceivedMessage {
   reply: string | undefined;
   /** Status from the message's headers, if it has any. 503 means no responders. */
   status: { code: number; text: string } | undefined;
-}
-
-/** A received message as the server sent it. */
-export interface MessageBytes {
-  subject: Buffer;
-  /** Untrusted reply subject, with one character for each byte (Latin-1). Empty if there is none. */
-  reply: string;
-  headers: Uint8Array;
-  body: Uint8Array;
 }
 
 /** A message handler. It runs on the connection's thread, so the socket is not read until it returns. */
@@ -311,29 +303,18 @@ export class ServerConnection {
    * Messages may be delivered before earlier messages of other subscriptions. Returns a function that unsubscribes.
    */
   subscribeInPlace(subject: Subject, handler: MessageHandler): () => void {
-    const subscription = this.createSubscription(subject, handler);
-    const { interceptor: inPlace } = this.protocol.transport as ServerTransport;
-    const id = subscription.getID();
-    inPlace.add(id, (subject, reply, data) => handler(null, { subject, reply, data, status: undefined }));
-    return () => {
-      inPlace.delete(id);
-      this.unsubscribe(subscription);
-    };
+    return this.intercept(this.createSubscription(subject, handler), (interceptor, id) =>
+      interceptor.add(id, (subject, reply, data) => handler(null, { subject, reply, data, status: undefined })),
+    );
   }
 
-  /** Subscribes to exactly this subject, and does not decode subjects or headers. Returns a function that unsubscribes. */
+  /**
+   * Subscribes to exactly this subject until the next reconnect, and does not decode subjects or headers. Returns a function that
+   * unsubscribes.
+   */
   subscribeToBytes(subject: Subject, handler: (message: MessageBytes) => void): () => void {
-    const callback = (error: Error | null, message: Msg) => {
-      if (error !== null) return;
-      const { _msg: parsed, _rdata: bytes } = message as MsgImpl;
-      const reply = parsed.reply === undefined ? '' : Buffer.from(parsed.reply).toString('latin1');
-      const headerSize = Math.max(0, parsed.hdr);
-      // The client's parser reuses the memory of the subject.
-      const copy = Buffer.from(parsed.subject);
-      handler({ subject: copy, reply, headers: bytes.subarray(0, headerSize), body: bytes.subarray(headerSize) });
-    };
-    const subscription = this.addSubscription(subject, callback);
-    return () => this.unsubscribe(subscription);
+    const subscription = this.addSubscription(subject, () => undefined);
+    return this.intercept(subscription, (interceptor, id) => interceptor.addForBytes(id, handler));
   }
 
   /** Subscribes to `<subject>.*`. Returns a function that unsubscribes. */
@@ -420,6 +401,20 @@ export class ServerConnection {
   private listen(subject: string, handler: MessageHandler): () => void {
     const subscription = this.createSubscription(subject, handler);
     return () => this.unsubscribe(subscription);
+  }
+
+  /** Lets `add` take the messages of a subscription before the client parses them. Returns a function that unsubscribes. */
+  private intercept(
+    subscription: Subscription,
+    add: (interceptor: MessageInterceptor, id: number) => void,
+  ): () => void {
+    const { interceptor } = this.protocol.transport as ServerTransport;
+    const id = subscription.getID();
+    add(interceptor, id);
+    return () => {
+      interceptor.delete(id);
+      this.unsubscribe(subscription);
+    };
   }
 
   private createSubscription(subject: string, handler: MessageHandler): Subscription {

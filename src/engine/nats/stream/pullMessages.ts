@@ -1,6 +1,7 @@
 import { BackupError } from '../../errors';
 import { onAbort } from '../../util/async/abort';
-import type { MessageBytes, ServerConnection } from '../connection/serverConnection';
+import type { MessageBytes } from '../connection/messageInterceptor';
+import type { ServerConnection } from '../connection/serverConnection';
 
 /** A message that a consumer delivered, with its exact bytes. */
 export interface PulledMessage extends Omit<MessageBytes, 'reply'> {
@@ -98,10 +99,10 @@ function readStatus(headers: Uint8Array): string {
   return /^NATS\/1\.0 (.*)/.exec(Buffer.from(headers).toString())?.[1] ?? '';
 }
 
-/** Parses `$JS.ACK.[domain.account.]stream.consumer.deliveries.sequence.consumerSequence.time.pending`. */
+/** Matches `$JS.ACK.[domain.account.]stream.consumer.deliveries.sequence.consumerSequence.time.pending`, with any further tokens. */
+const ackSubjectPattern = /^(?:[^.]*\.){5}(?:(?:[^.]*\.){2})?(\d+)\.(\d+)\.(\d+)\.[^.]/;
+
 function parseAckSubject(subject: string): Pick<PulledMessage, 'seq' | 'consumerSeq' | 'nanoseconds'> {
-  const tokens = subject.split('.');
-  const at = tokens.length > 9 ? 7 : 5;
-  const readNumber = (index: number) => (/^\d+$/.test(tokens[index] ?? '') ? BigInt(tokens[index]!) : 0n);
-  return { seq: readNumber(at), consumerSeq: readNumber(at + 1), nanoseconds: readNumber(at + 2) };
+  const [, seq = '0', consumerSeq = '0', time = '0'] = ackSubjectPattern.exec(subject) ?? [];
+  return { seq: BigInt(seq), consumerSeq: BigInt(consumerSeq), nanoseconds: BigInt(time) };
 }

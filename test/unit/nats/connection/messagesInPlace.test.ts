@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { MessageInterceptor } from '../../../../src/engine/nats/connection/messageInterceptor';
+import { MessageInterceptor, type MessageBytes } from '../../../../src/engine/nats/connection/messageInterceptor';
 
 const encodeMessage = (head: string, data: string) => `${head} ${Buffer.byteLength(data)}\r\n${data}\r\n`;
 
@@ -57,6 +57,35 @@ describe('MessageInterceptor', () => {
         ['mine', undefined, ''],
         ['mine', undefined, 'last'],
       ]);
+    }
+  });
+
+  it('keeps the exact subject, headers and body of a subscription for bytes, for any slice size', () => {
+    const wire = Buffer.from(
+      'HMSG a\xa0\xff 7 ack 2 5\r\n\r\nb\r\n\r\nMSG b 7 0\r\n\r\nHMSG c 7 1 1\r\nh\r\nPING\r\n',
+      'latin1',
+    );
+    for (let size = 1; size <= wire.length; size++) {
+      let forwarded = '';
+      const taken: MessageBytes[] = [];
+      const interceptor = new MessageInterceptor((bytes) => (forwarded += Buffer.from(bytes).toString()));
+      interceptor.addForBytes(7, (message) => taken.push(message));
+      const buffer = Buffer.alloc(size);
+      for (let at = 0; at < wire.length; at += size) interceptor.write(buffer.subarray(0, wire.copy(buffer, 0, at)));
+      const texts = taken.map(({ subject, reply, headers, body }) =>
+        [subject, reply, headers, body].map((part) => Buffer.from(part).toString('latin1')),
+      );
+      assert.deepEqual(
+        [texts, forwarded],
+        [
+          [
+            ['a\xa0\xff', 'ack', '\r\n', 'b\r\n'],
+            ['b', '', '', ''],
+            ['c', '', 'h', ''],
+          ],
+          'PING\r\n',
+        ],
+      );
     }
   });
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import type { MessageBytes, ServerConnection } from '../../../../src/engine/nats/connection/serverConnection';
+import type { MessageBytes } from '../../../../src/engine/nats/connection/messageInterceptor';
+import type { ServerConnection } from '../../../../src/engine/nats/connection/serverConnection';
 import { TemporaryConsumer } from '../../../../src/engine/nats/stream/temporaryConsumer';
 
 /** Creates a consumer whose requests end with these statuses. The last one repeats. A real route cannot be delayed exactly. */
