@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { useBuckets } from '../../support/engine/useBuckets';
 import { toolFile, useTool } from '../../support/engine/useTool';
 import { eachServer } from '../../support/servers/eachServer';
@@ -23,6 +24,31 @@ eachServer('the get command', (server) => {
     assert.deepEqual([missing.out, /There is no key "b".*\[entryNotFound\]/.test(missing.log)], ['', true]);
     for (const flags of [['--json'], ['--revision', '0'], ['--history', '--output', 'x']])
       await run(2, ...get, 'a', ...flags);
+  });
+
+  it('lists each revision of a chain with the restore points that have it', async () => {
+    const bucket = await create('kv', '--history=2');
+    await nats('kv', 'put', bucket.name, 'large', randomBytes(10_000).toString('hex'));
+    const location = ['--name', 'chain', '--directory', folder('chain')];
+    const sets: string[] = [];
+    for (const value of ['1', '2', '3']) {
+      await nats('kv', 'put', bucket.name, 'a', value);
+      const backup = ['backup', '--server', server().url, '--stream', `KV_${bucket.name}`, '--incremental'];
+      sets.push((await runWithJson<{ directory: string }>(0, ...backup, ...location)).result.directory);
+    }
+    const list = async (source: string) => {
+      const history = ['get', source, bucket.name, 'a', '--history', ...location];
+      return (await run(0, ...history)).out.match(/^\d+(?= )/gm);
+    };
+    assert.ok(existsSync(join(sets[2]!, 'data', `KV_${bucket.name}`, 'increment.arc.s2')));
+    assert.deepEqual(
+      [await list(sets[1]!), await list(sets[2]!), await list('latest')],
+      [
+        ['3', '2'],
+        ['4', '3'],
+        ['4', '3', '2'],
+      ],
+    );
   });
 
   it('writes a binary object to standard output or a file', async () => {

@@ -2,7 +2,9 @@ import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { isSetFolderName, overwrittenFolderName, parseSetFolderTime } from '../../backupSet/layout/layout';
 import { contextFolderName } from '../../backupSet/layout/names';
+import { ManifestCache } from '../../backupSet/manifest/manifestCache';
 import { readBackupJson } from '../../backupSet/read/backupJson';
+import type { SourceStream } from '../../backupSet/read/source';
 import { CatalogReader } from '../../catalog/catalogReader';
 import type { ContextBackups } from '../../catalog/readLocation';
 import { isDataRestorePoint } from '../../catalog/restorePoint';
@@ -12,7 +14,9 @@ import type { BackedUpRevision, BucketEntry, EntryHistory } from '../../results/
 import { traitsOf } from '../../storage/address';
 import { isStorageFailure } from '../../storage/storage';
 import { streamNameOf } from '../../util/bucketNames';
+import { containsRange } from '../../util/sequenceRanges';
 import { buildVerifyTask } from '../sets/verify/archiveStatistics';
+import { listNeededLinks } from '../source/combineChain';
 import { openBackup, type OpenedBackup } from '../source/openBackup';
 import type { EntryHistoryRequest } from './bucketRequests';
 import { fetchBucketArchive, findBucketStream, taskBaseOf, type BucketRun } from './bucketRun';
@@ -47,18 +51,37 @@ export async function readEntryHistory(
   const { bucket, name, catalog, backups } = request;
   const revisions = new Map<string, BackedUpRevision>();
   const history: EntryHistory = { revisions: [], backups: 0, unreadable: [] };
-  const listRevisions = async (backup: OpenedBackup): Promise<PointReading & { revisions: readonly BucketEntry[] }> => {
-    const stream = await findBucketStream(backup, bucket, run);
-    const { omissions = [] } = await backup.withErasures(stream, run);
-    const listed = await cache.get(buildVerifyTask(stream), [name, ...omissions.map(({ id }) => id)], async () => {
+  const listInArchive = (backup: OpenedBackup, stream: SourceStream, omissions: readonly string[]) =>
+    cache.get(buildVerifyTask(stream), [name, ...omissions], async () => {
       const from = await fetchBucketArchive(backup, stream, run);
       return await run.runTask({ kind: 'listRevisions', ...taskBaseOf(bucket), from, name });
     });
+  /** The revisions in each archive of a chain, which its restore points share, by path. */
+  const revisionsByLink = new Map<string, readonly BucketEntry[]>();
+  const listInChain = async (backup: OpenedBackup, increment: SourceStream) => {
+    const listed: BucketEntry[] = [];
+    for (const { archivePath, archiveBytes, sha256, ranges } of listNeededLinks(increment)) {
+      const link = { ...increment, archivePath, archiveBytes, sha256, isIncrement: false };
+      delete link.ancestors;
+      const inLink = revisionsByLink.get(archivePath) ?? (await listInArchive(backup, link, []));
+      revisionsByLink.set(archivePath, inLink);
+      listed.push(...inLink.filter(({ revision }) => containsRange(ranges, Number(revision))));
+    }
+    return listed;
+  };
+  const listRevisions = async (backup: OpenedBackup): Promise<PointReading & { revisions: readonly BucketEntry[] }> => {
+    const stream = await findBucketStream(backup, bucket, run);
+    const { omissions = [] } = await backup.withErasures(stream, run);
+    // Only a combined archive has its erasures applied.
+    const isChain = stream.isIncrement === true && stream.problem === undefined && omissions.length === 0;
+    const omissionIds = omissions.map(({ id }) => id);
+    const listed = await (isChain ? listInChain(backup, stream) : listInArchive(backup, stream, omissionIds));
     return { revisions: listed, config: stream.config };
   };
+  const manifests = new ManifestCache();
   const read: ReadSource = async (source) => {
     const isBrowsed = source === request.source;
-    const backup = isBrowsed ? run.open(source) : openBackup(source);
+    const backup = isBrowsed ? run.open(source) : openBackup(source, manifests);
     try {
       const reading = await backup.use(() => listRevisions(backup));
       for (const entry of reading.revisions) {
