@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { createHash, hash } from 'node:crypto';
 import { closeSync, constants, fdatasyncSync, fsyncSync, openSync, writeSync } from 'node:fs';
 import { lstat, mkdir, open, rmdir, stat } from 'node:fs/promises';
 import { dirname, win32 } from 'node:path';
@@ -151,5 +151,5 @@ export function flushSync(path: string): void {
 
 /** Returns the SHA-256 digest of `bytes` in lowercase hex. */
 export function sha256Of(bytes: Uint8Array): string {
-  return createHash('sha256').update(bytes).digest('hex');
+  return hash('sha256', bytes);
 }

@@ -51,7 +51,7 @@ eachServer('writing many keys back', (server) => {
   }
 
   for (const [count, size, inFlight] of [
-    [600, 4, 256],
+    [600, 4, 512],
     [10, 300_000, 3],
   ] as const) {
     it(`reports the ${inFlight} keys of ${size} bytes in flight as unknown if the connection is lost`, async () => {

@@ -102,7 +102,7 @@ export function fromZigzag(value: bigint): bigint {
  * be slow.
  */
 export function uint64FromHalves(high: number, low: number): bigint {
-  return (BigInt(high >>> 0) << 32n) | BigInt(low);
+  return high === 0 ? BigInt(low) : (BigInt(high >>> 0) << 32n) | BigInt(low);
 }
 
 /** Checks whether one unsigned 64-bit integer is greater than another, given their 32-bit halves. */

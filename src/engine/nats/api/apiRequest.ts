@@ -193,9 +193,11 @@ function throwIfErrorReply(reply: JsonObject, operation: string): JsonObject {
   throw toServerError(objectOf(reply['error']), operation);
 }
 
+const utf8 = new TextDecoder();
+
 function parseReply(data: Uint8Array, operation: string): JsonObject {
   try {
-    return objectOf(parseReplyJson(new TextDecoder().decode(data)));
+    return objectOf(parseReplyJson(utf8.decode(data)));
   } catch (cause) {
     throw invalidJsonError(operation, cause);
   }

@@ -20,8 +20,9 @@ export interface OutgoingMessage {
 /** Returns the size of a message as `max_payload` and `max_msg_size` count it. */
 export function measureMessage(headers: Headers, bodySize: number): number {
   if (headers.length === 0) return bodySize;
-  const lines = headers.map(([name, value]) => `${name}: ${value}\r\n`);
-  return Buffer.byteLength(`NATS/1.0\r\n${lines.join('')}\r\n`) + bodySize;
+  let size = 'NATS/1.0\r\n\r\n'.length + bodySize;
+  for (const [name, value] of headers) size += Buffer.byteLength(name) + Buffer.byteLength(value) + ': \r\n'.length;
+  return size;
 }
 
 /**

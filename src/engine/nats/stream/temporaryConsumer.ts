@@ -12,7 +12,6 @@ import { pullMessages, type PulledMessage } from './pullMessages';
 /** Time without a request after which the server removes the consumer of a killed backup, in nanoseconds. */
 const inactiveThreshold = 30e9;
 const idleTimeoutMs = 30_000;
-const maxPullMessages = 16_384;
 /** Bounds on the bytes of one request. The first is small, because a server drops a client that falls 10 s behind. */
 const minPullBytes = 256 * 1024;
 const maxPullBytes = 8 * 1024 * 1024;
@@ -44,14 +43,15 @@ export class TemporaryConsumer {
   /**
    * Creates a consumer, which reads nothing from the stream before the first call of {@link read}.
    *
-   * @param keepsPullsSmall Whether the requests keep their first size, which fits into any server's `max_pending`.
+   * @param options.keepsPullsSmall Whether the requests keep their first size, which fits into any server's `max_pending`.
+   * @param options.maxPullMessages Maximum number of messages that one read returns.
    * @throws BackupError as `apiRequest`
    */
   static async create(
     connection: ServerConnection,
     stream: StreamConfig,
     firstSeq: number,
-    keepsPullsSmall = false,
+    { keepsPullsSmall = false, maxPullMessages = 16_384 } = {},
   ): Promise<TemporaryConsumer> {
     const name = generateBackupConsumerName();
     const streamLimit = numberOf(objectOf(stream['consumer_limits'])['inactive_threshold']);

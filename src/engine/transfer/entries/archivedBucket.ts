@@ -56,9 +56,10 @@ export class ArchivedBucket implements BucketSource {
       for (const record of batch) {
         for (const { seq } = record; at < order.length && sequences[order[at]!]! <= seq; at++) {
           const index = order[at]!;
-          const request = requests.at(index)!;
-          if (sequenceOf(request) === seq && this.subjects.subjectOf(request.id) === subjectOf(record))
-            yield Object.assign(toRawMessage(record), { index });
+          if (sequences[index] !== seq) continue;
+          const subject = subjectOf(record);
+          if (this.subjects.subjectOf(requests.at(index)!.id) === subject)
+            yield Object.assign(toRawMessage(record, subject), { index });
         }
       }
     }
@@ -93,10 +94,12 @@ export class ArchivedBucket implements BucketSource {
   }
 }
 
-function toRawMessage(record: MessageRecord): RawMessage {
-  // Copy the record, because the next batch reuses its memory.
-  const { seq, nanoseconds, headers, body } = record.with();
-  return { seq, time: formatNanosecondTime(nanoseconds), subject: subjectOf(record), headers, body };
+function toRawMessage(record: MessageRecord, subject = subjectOf(record)): RawMessage {
+  const { seq, nanoseconds, headersSize } = record;
+  // A copy, so that the message does not keep the memory of its entire chunk.
+  const bytes = Buffer.from(record.bytes.subarray(record.headersAt, record.end));
+  const time = formatNanosecondTime(nanoseconds);
+  return { seq, time, subject, headers: bytes.subarray(0, headersSize), body: bytes.subarray(headersSize) };
 }
 
 function subjectOf({ bytes, subjectAt, subjectSize }: MessageRecord): string {

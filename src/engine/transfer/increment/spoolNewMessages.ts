@@ -49,7 +49,9 @@ export interface SpoolRequest {
  */
 export async function spoolNewMessages(request: SpoolRequest): Promise<Moment> {
   const { task, connection, initial, anchor, file } = request;
-  const consumer = await TemporaryConsumer.create(connection, initial.config, anchor?.[0] ?? 1, task.keepsPullsSmall);
+  const consumer = await TemporaryConsumer.create(connection, initial.config, anchor?.[0] ?? 1, {
+    keepsPullsSmall: task.keepsPullsSmall === true,
+  });
   const writer = new EntryWriter((chunk) => file.write(chunk));
   const moment = await new MessageSpool(request, consumer, writer)
     .findCompleteMoment()

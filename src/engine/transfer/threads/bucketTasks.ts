@@ -26,11 +26,11 @@ export interface BucketArchive<Verification> {
 }
 
 /**
- * The entries of a plan without their names, in the form that threads exchange and a worker keeps. A key takes 51 bytes,
+ * The entries of a plan without their names, in the form that threads exchange and a worker keeps. A key takes 91 bytes,
  * while a structured clone of its `PlannedEntry` takes 600.
  */
 export interface PackedPlan {
-  records: DataView;
+  records: Buffer;
   /** The entries that do not fit a record, such as objects and rejected keys, by index. */
   others: Map<number, PlannedEntry>;
 }

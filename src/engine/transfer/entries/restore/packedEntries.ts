@@ -1,20 +1,22 @@
 import type { BucketEntry, EntryState, PlannedEntry, RestoredEntry } from '../../../results/bucketResults';
 import { mapLazily, type LazyList } from '../../../util/lazyList';
-import { formatNanosecondTime, parseTimeToNanoseconds } from '../../../util/serverTime';
+import { normalizeTime } from '../../../util/serverTime';
 import type { PackedPlan, PackedResults } from '../../threads/bucketTasks';
 
 const actions: readonly PlannedEntry['action'][] = ['create', 'overwrite', 'none', 'reject'];
 /** The first item stands for a missing revision. */
 const states: readonly (EntryState | undefined)[] = [undefined, 'present', 'deleted', 'purged', 'expired'];
 
-/** Offsets in the record of a revision, and its size, in bytes. */
-const revisionLayout = { state: 0, revision: 1, time: 9, size: 17, end: 25 };
+/** Offsets in the record of a revision, and its size, in bytes. The time is text, because formatting it would dominate each pass over a plan. */
+const revisionLayout = { state: 0, revision: 1, size: 9, time: 15, end: 45 };
+const sizeBytes = revisionLayout.time - revisionLayout.size;
+export const revisionBytes = revisionLayout.end;
 /** Offsets in the record of a planned entry, and its size, in bytes. */
 const entryLayout = { action: 0, backup: 1, server: 1 + revisionLayout.end, end: 1 + 2 * revisionLayout.end };
 
 /** Creates a plan whose records all threads share, so that it is never copied. */
 export function createPackedPlan(length: number): PackedPlan {
-  return { records: new DataView(new SharedArrayBuffer(length * entryLayout.end)), others: new Map() };
+  return { records: Buffer.from(new SharedArrayBuffer(length * entryLayout.end)), others: new Map() };
 }
 
 export function packPlan(entries: LazyList<PlannedEntry>): PackedPlan {
@@ -30,12 +32,14 @@ export function packEntry({ records, others }: PackedPlan, index: number, entry:
     return;
   }
   const at = index * entryLayout.end;
-  records.setUint8(at + entryLayout.action, actions.indexOf(action));
+  records[at + entryLayout.action] = actions.indexOf(action);
   if (backup !== undefined) packRevision(records, at + entryLayout.backup, backup);
   if (server !== undefined) packRevision(records, at + entryLayout.server, server);
 }
 
-export function unpackPlan(plan: PackedPlan, names: LazyList<string>): LazyList<PlannedEntry> {
+export function unpackPlan({ records, others }: PackedPlan, names: LazyList<string>): LazyList<PlannedEntry> {
+  // A buffer loses its class when it crosses threads.
+  const plan = { records: Buffer.from(records.buffer), others };
   return mapLazily(names, (name, index) => unpackEntry(plan, index, name));
 }
 
@@ -43,7 +47,7 @@ function unpackEntry({ records, others }: PackedPlan, index: number, name: strin
   const other = others.get(index);
   if (other !== undefined) return other;
   const at = index * entryLayout.end;
-  const action = actions[records.getUint8(at + entryLayout.action)]!;
+  const action = actions[records[at + entryLayout.action]!]!;
   // Only a rejected entry can lack a revision in the backup.
   const backup = unpackRevision(records, at + entryLayout.backup, name)!;
   const server = unpackRevision(records, at + entryLayout.server, name);
@@ -69,21 +73,21 @@ function fitsRecord(name: string, entry: BucketEntry | undefined): boolean {
   return entry === undefined || (entry.name === name && (entry.digest ?? entry.link ?? entry.problem) === undefined);
 }
 
-function packRevision(records: DataView, at: number, { state, revision, time, size }: BucketEntry): void {
-  records.setUint8(at + revisionLayout.state, states.indexOf(state));
-  records.setBigUint64(at + revisionLayout.revision, revision);
-  records.setBigInt64(at + revisionLayout.time, parseTimeToNanoseconds(time));
-  records.setBigUint64(at + revisionLayout.size, BigInt(size));
+export function packRevision(records: Buffer, at: number, { state, revision, time, size }: BucketEntry): void {
+  records[at + revisionLayout.state] = states.indexOf(state);
+  records.writeBigUInt64BE(revision, at + revisionLayout.revision);
+  records.writeUIntBE(size, at + revisionLayout.size, sizeBytes);
+  records.write(normalizeTime(time), at + revisionLayout.time, 'latin1');
 }
 
-function unpackRevision(records: DataView, at: number, name: string): BucketEntry | undefined {
-  const state = states[records.getUint8(at + revisionLayout.state)];
+export function unpackRevision(records: Buffer, at: number, name: string): BucketEntry | undefined {
+  const state = states[records[at + revisionLayout.state]!];
   if (state === undefined) return undefined;
   return {
     name,
-    revision: records.getBigUint64(at + revisionLayout.revision),
-    time: formatNanosecondTime(records.getBigInt64(at + revisionLayout.time)),
+    revision: records.readBigUInt64BE(at + revisionLayout.revision),
+    time: records.toString('latin1', at + revisionLayout.time, at + revisionLayout.end),
     state,
-    size: Number(records.getBigUint64(at + revisionLayout.size)),
+    size: records.readUIntBE(at + revisionLayout.size, sizeBytes),
   };
 }

@@ -13,7 +13,6 @@ import {
   findIds,
   haveSameContent,
   headerOf,
-  readRevisions,
   toHashedRevision,
   type BucketSource,
   type HashedRevision,
@@ -22,6 +21,7 @@ import {
 import type { ServerBucket } from '../serverBucket';
 import { trackProgress, type TaskContext } from '../taskContext';
 import { canEvict, reserveCapacity, type Usage } from './bucketCapacity';
+import { openLiveKeys } from './openLiveKeys';
 import { createPackedPlan, packEntry } from './packedEntries';
 import { buildEntryHeaders, entryChangedError, ttlHeader, type WritableBucket } from './writableBucket';
 
@@ -106,12 +106,12 @@ export async function planEntries(
     ? [requested.map(({ name }, index): SavedEntry => [index, known.saved.get(idOf(name))])]
     : readBatches(backup, requests, isKv && !isOrdered ? keysPerBatch : Infinity);
   const plan = createPackedPlan(requested.length);
+  const readLive = await openLiveKeys(backup, target, known ? 0 : requested.length, advance);
   for await (const batch of batches) {
     batch.sort(([a], [b]) => a - b);
     const liveById =
       known?.live ??
-      (await readRevisions(
-        server,
+      (await readLive(
         batch.map(([index, saved]) => ({ id: requests.at(index)!.id, expectedBytes: saved?.entry.size })),
       ));
     const addEntry = async ([index, saved]: SavedEntry) =>

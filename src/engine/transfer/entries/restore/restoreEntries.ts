@@ -4,9 +4,11 @@ import { serverCodes } from '../../../nats/api/apiRequest';
 import type { EntrySelector, PlannedEntry } from '../../../results/bucketResults';
 import { mapLazily, selectIndexes, type LazyList } from '../../../util/lazyList';
 import type { BucketResultsByKind, PackedPlan, PackedResults, WriteResult } from '../../threads/bucketTasks';
+import { BucketScan } from '../bucketScan';
 import { maxConcurrentObjectBytes } from '../objectLimits';
 import { findIds, isSameRevision, toRevision, type BucketSource, type LiveRevision, type Revision } from '../revisions';
 import { trackProgress, type TaskContext } from '../taskContext';
+import { canEvict } from './bucketCapacity';
 import { unpackPlan } from './packedEntries';
 import { saveOverwritten } from './saveOverwritten';
 import { entryChangedError, type WritableBucket } from './writableBucket';
@@ -120,6 +122,12 @@ class EntryRestore {
     const requests = mapLazily(entries, (planned) => ({ id: this.idOf(planned.name), seq: planned.backup?.revision }));
     const window = new WriteWindow(target);
     const repeats: (() => Promise<unknown>)[] = [];
+    const { length: keys } = indexes;
+    const firstSeq = target.server.info.state.lastSeq + 1n;
+    // A bucket that can evict gets one write at a time.
+    await using scan = canEvict(target.server.info.config)
+      ? undefined
+      : await BucketScan.open(target.server, { firstSeq, messages: keys, keys });
     try {
       for await (const message of backup.readEntries(requests)) {
         const saved = toRevision(backup, message);
@@ -133,13 +141,14 @@ class EntryRestore {
           const { lostReason } = target.server.api.connection;
           if (lostReason !== undefined) throw lostReason;
           advance(saved.object === undefined ? saved.entry.size : 0);
-          const write = { backup, target, saved, live, advance };
+          const write = { backup, target, saved, live, advance, scan };
           return this.write(index, write, message.body).then((result) => {
             if (mayFitAlone(saved, result))
               repeats.push(() => this.write(index, { ...write, advance: () => advance(0) }, message.body));
           });
         });
       }
+      window.startBatch();
     } finally {
       // An entry without a result is reported as not written, so every write that has started needs its own.
       await window.drain();

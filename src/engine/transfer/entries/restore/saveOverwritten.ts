@@ -17,9 +17,10 @@ import { requestKeys } from '../../../encryption/keyRequests';
 import { BackupError } from '../../../errors';
 import type { RawMessage } from '../../../nats/messages/storedMessages';
 import { mapLazily, sortBySequence, type LazyList } from '../../../util/lazyList';
-import { parseTimeToNanoseconds } from '../../../util/serverTime';
+import { normalizeTime, parseTimeToNanoseconds } from '../../../util/serverTime';
+import { BucketScan, toRawMessage } from '../bucketScan';
 import { forEachObject } from '../objectLimits';
-import { isSameRevision, toRevision, type LiveRevision } from '../revisions';
+import type { LiveRevision } from '../revisions';
 import type { ServerBucket } from '../serverBucket';
 import { trackProgress, type TaskContext } from '../taskContext';
 
@@ -147,7 +148,11 @@ async function hashArchive(archivePath: string, stream: string, context: TaskCon
 }
 
 function hashMessage(hash: Hash, { seq, subject, headers, body }: MessageRecord): void {
-  for (const part of [subject, headers, body]) hash.update(`${seq} ${part.length} `).update(part);
+  hash
+    .update(`${seq} ${subject.length} ${headers.length} ${body.length} `)
+    .update(subject)
+    .update(headers)
+    .update(body);
 }
 
 /**
@@ -158,10 +163,9 @@ async function* readInSequenceOrder(
   revisions: LazyList<OverwrittenRevision>,
   saved: Uint8Array,
 ): AsyncGenerator<RawMessage, void> {
-  const cursors: Cursor[] = [
-    { seq: 0n, messages: readUnchanged(server, revisions, saved) },
-    ...(await openObjects(server, revisions)),
-  ];
+  const entries = readUnchanged(server, revisions, saved);
+  if (server.bucket.kind === 'kv') return yield* entries;
+  const cursors: Cursor[] = [{ seq: 0n, messages: entries }, ...(await openObjects(server, revisions))];
   // The cursor with the lowest sequence is last.
   cursors.sort((a, b) => Number(b.seq - a.seq));
   for (let cursor = cursors.pop(); cursor !== undefined; cursor = cursors.pop()) {
@@ -173,20 +177,33 @@ async function* readInSequenceOrder(
   }
 }
 
-/** Yields the messages of the revisions that are still the latest of their entries in sequence order, and marks them in `saved`. */
+/**
+ * Yields the messages of the revisions that are unchanged in sequence order, and marks them in `saved`. A scan can also yield one that is
+ * no longer the latest of its key, whose write then fails its condition.
+ */
 async function* readUnchanged(
   server: ServerBucket,
   revisions: LazyList<OverwrittenRevision>,
   saved: Uint8Array,
 ): AsyncGenerator<RawMessage, void> {
-  const { order } = sortBySequence(revisions, ({ entry }) => entry.revision);
-  const sorted = mapLazily(order, (index) => revisions.at(index)!);
-  const requests = mapLazily(sorted, ({ id, entry }) => ({ id, expectedBytes: entry.size }));
-  for await (const message of server.readEntries(requests)) {
-    if (!isSameRevision(toRevision(server, message).entry, sorted.at(message.index)!.entry)) continue;
-    saved[order[message.index]!] = 1;
-    yield message;
+  const { order, sequences } = sortBySequence(revisions, ({ entry }) => entry.revision);
+  const markIfSame = (index: number, { entry }: LiveRevision, message: RawMessage) =>
+    (saved[index] = Number(message.seq === entry.revision && normalizeTime(message.time) === entry.time)) === 1;
+  const firstSeq = sequences[order[0]!]!;
+  const messages = Math.min(server.info.state.messages, Number(sequences[order.at(-1)!]! - firstSeq) + 1);
+  await using scan = await BucketScan.open(server, { firstSeq, messages, keys: order.length });
+  let at = 0;
+  for (; at < order.length && scan?.isUseful; at++) {
+    const revision = revisions.at(order[at]!)!;
+    const found = await scan.find(revision.entry.revision);
+    const message = found ? toRawMessage(found) : await server.readEntry({ id: revision.id });
+    if (message && markIfSame(order[at]!, revision, message)) yield message;
   }
+  const rest = order.subarray(at);
+  const sorted = mapLazily(rest, (index) => revisions.at(index)!);
+  const requests = mapLazily(sorted, ({ id, entry }) => ({ id, expectedBytes: entry.size }));
+  for await (const message of server.readEntries(requests))
+    if (markIfSame(rest[message.index]!, sorted.at(message.index)!, message)) yield message;
 }
 
 /**

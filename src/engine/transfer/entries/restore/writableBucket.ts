@@ -58,14 +58,14 @@ export class WritableBucket {
   }
 
   /**
-   * Checks that an entry's message can be published.
+   * Checks that an entry's message can be published, and returns its subject.
    *
    * @throws BackupError `invalidOption` for an invalid key; `limitExceeded`
    */
-  assertCanPublish(id: string, headers: Headers, bodySize: number): void {
-    this.publishSubjectOf(id);
+  assertCanPublish(id: string, headers: Headers, bodySize: number): Subject {
+    const subject = this.publishSubjectOf(id);
     const size = measureMessage(headers, bodySize);
-    if (size <= this.sizeLimit.bytes) return;
+    if (size <= this.sizeLimit.bytes) return subject;
     const name = this.server.subjects.nameOf(id);
     const text =
       `Cannot write the ${describeEntry(this.server, name)}: its message has ${size} bytes with headers, but ` +
@@ -79,10 +79,10 @@ export class WritableBucket {
    * @throws BackupError `changedMeanwhile` if the expected sequence in the headers is wrong, or as `publishToStream`
    */
   async publishEntry(id: string, headers: Headers, body: Uint8Array): Promise<bigint> {
-    this.assertCanPublish(id, headers, body.length);
+    const subject = this.assertCanPublish(id, headers, body.length);
     const name = this.server.subjects.nameOf(id);
     try {
-      return await this.publish(name, this.publishSubjectOf(id), headers, body);
+      return await this.publish(name, subject, headers, body);
     } catch (error) {
       const { serverCode } = toBackupError(error);
       const isConflict =

@@ -5,6 +5,7 @@ import { objectOf } from '../../../nats/api/replies';
 import type { RestoredEntry } from '../../../results/bucketResults';
 import { stringifyJson } from '../../../util/json/losslessJson';
 import type { WriteResult } from '../../threads/bucketTasks';
+import type { BucketScan } from '../bucketScan';
 import { describeEntry, toRevision, type BucketSource, type LiveRevision, type Revision } from '../revisions';
 import type { ObjectMetadata } from '../../../archive/messages/objectMetadata';
 import { findObjectProblem, readObject } from '../readObject';
@@ -26,6 +27,8 @@ export interface EntryWrite {
   saved: Revision;
   /** The entry's latest revision on the server. */
   live: LiveRevision | undefined;
+  /** Delivers the bucket's new messages. A key that it does not confirm is requested. */
+  scan?: BucketScan | undefined;
   /** Reports written bytes, and throws if the restore is canceled. */
   advance: (bytes: number) => void;
 }
@@ -55,7 +58,7 @@ export async function writeEntry(write: EntryWrite, body: Uint8Array): Promise<W
  * Publishes a key's value or an object's metadata on condition that the entry is unchanged, and reads it back. Never
  * throws.
  */
-async function commitEntry({ target, saved, live }: EntryWrite, body: Uint8Array): Promise<WriteResult> {
+async function commitEntry({ target, saved, live, scan }: EntryWrite, body: Uint8Array): Promise<WriteResult> {
   const { server } = target;
   const { name } = saved.entry;
   const expected = live?.entry.revision ?? 0n;
@@ -71,6 +74,9 @@ async function commitEntry({ target, saved, live }: EntryWrite, body: Uint8Array
     if (isConnected && (isPublishRejection(error) || rejectionCodes.includes(error.code))) return toFailure(error);
     ({ code, message: cause } = error);
   }
+  const stored = acknowledged && acknowledged > expected && scan?.isUseful ? await scan.find(acknowledged) : undefined;
+  if (stored?.subject.toString() === server.subjects.subjectOf(saved.id) && Buffer.compare(stored.body, body) === 0)
+    return { outcome: 'restored', revision: stored.seq };
   try {
     const latest = await server.readEntry({ id: saved.id });
     // A delete marker has the same body as an empty value.
