@@ -55,17 +55,19 @@ export async function runForAccounts<Own extends Outcome>(
   // A declined prompt cancels the accounts that follow it.
   let declined: string | undefined;
   const { signal } = ctx;
-  const accounts = await scheduleAccounts(selected, { concurrency: 1, ...command }, signal, async (each, turn) => {
-    if (declined !== undefined) return notStarted(each.account, declined);
-    const log = createEventLogger(each);
-    const emit: Emit = (event) => {
-      turn.keepAlive();
-      if (event.kind !== 'progress' || turn.isFirst()) log(event);
-    };
-    const account = await runAccount(each, { ...ctx, emit }, command);
-    if (account.status === 'cancelled' && !signal.aborted) declined = each.account;
-    return account;
-  });
+  const accounts = await ctx.threads.withReuse((threads) =>
+    scheduleAccounts(selected, { concurrency: 1, ...command }, signal, async (each, turn) => {
+      if (declined !== undefined) return notStarted(each.account, declined);
+      const log = createEventLogger(each);
+      const emit: Emit = (event) => {
+        turn.keepAlive();
+        if (event.kind !== 'progress' || turn.isFirst()) log(event);
+      };
+      const account = await runAccount(each, { ...ctx, threads, emit }, command);
+      if (account.status === 'cancelled' && !signal.aborted) declined = each.account;
+      return account;
+    }),
+  );
   const outcome = combineOutcomes(accounts, command);
   if (accounts.length > 0) return { outcome, accounts };
   const hint = (await describeBackupNames(invocation.directory)) || ' Check --directory, or create a backup.';

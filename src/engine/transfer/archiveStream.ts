@@ -1,20 +1,12 @@
-import type { Hash } from 'node:crypto';
-import { adaptArchiveForServer } from '../archive/adaptArchiveForServer';
-import { rewriteArchiveV1, rewriteArchiveV2, splitIntoSmallBlocks } from '../archive/applyStreamChanges';
+import { createHash, type Hash } from 'node:crypto';
 import type { ArchiveBytes } from '../archive/messages/readSections';
 import { gzipToS2 } from '../archive/s2/gzipToS2';
-import { prependConsumers } from '../archive/write/prependConsumers';
-import { adaptConsumer, suspendExpiry } from '../config/fields/consumerSettings';
-import { replicateEphemeral } from '../config/fields/explicitReplicas';
 import { readChunks, type FileIdentity, type ReadOptions } from '../disk/archiveFile';
 import { readCompressionFormat, detectCompressionFormat } from '../disk/compressionFormat';
 import { withFileErrors } from '../disk/fileError';
 import { statRegularFile } from '../disk/readJson';
 import { EncryptedFile } from '../encryption/encryptedFile';
-import type { ConsumerConfig } from '../model';
-import type { ServerRules } from '../nats/api/serverRules';
-import { inactiveDeliverSubjectOf } from '../util/inactiveDeliverSubject';
-import type { ChunkBufferPool } from './chunkBufferPool';
+import { BackupError } from '../errors';
 import type { RestoreTask } from './threads/transferTasks';
 
 /** An archive's bytes in the form that a server accepts, and the number of bytes read from its file so far. */
@@ -105,46 +97,33 @@ export async function openArchiveBytes(
   return { canSeek: false, read };
 }
 
-/**
- * Reads an archive for a restore, transformed by {@link adaptArchiveForServer} and, if needed, by {@link rewriteArchiveV1}
- * and {@link prependConsumers}, or by {@link rewriteArchiveV2}.
- *
- * @param hash Updated with the archive's bytes before they are transformed, so that it can be compared with the
- * verified hash.
- * @throws The same errors as {@link openArchiveStream}.
- */
-export async function openArchiveForRestore(
-  { archivePath, identity, stream, config, format, changes, renamed: isRenamed }: RestoreTask,
-  { streamIndexVersion, version }: ServerRules,
-  hash: Hash | undefined,
-  memory: ChunkBufferPool,
+/** Provides a verified archive like {@link openArchiveBytes}. Each read covers the entire file, and fails if its hash has changed. */
+export function openHashedBytes(
+  archive: Pick<RestoreTask, 'archivePath' | 'stream' | 'identity' | 'sha256'>,
   signal: AbortSignal,
-): Promise<AsyncGenerator<Uint8Array, void>> {
-  const archive = await openArchiveStream(archivePath, identity, signal, { allocate: memory.allocate, hash });
-  const chunks = adaptArchiveForServer(archive.chunks, stream, changes, streamIndexVersion);
-  const changeConsumer = (consumer: ConsumerConfig) => {
-    const subject = changes.redirectsConsumers && inactiveDeliverSubjectOf(stream, consumer);
-    const changed = {
-      ...adaptConsumer(consumer, { ...config, retention: changes.retention }, version),
-      ...replicateEphemeral(consumer, changes.ephemeralReplicas),
-      ...(changes.suspendsExpiry && suspendExpiry(consumer)),
-      ...(subject !== undefined && { deliver_subject: subject }),
-    };
-    return Object.keys(changed).length === 0 ? undefined : changed;
-  };
-  const { addedConsumers: added = [], laterEnd } = changes;
-  const changesConsumers = Boolean(
-    changes.redirectsConsumers ?? changes.suspendsExpiry ?? changes.ephemeralReplicas ?? changes.adaptsConsumers,
-  );
-  const track = (sent: ArchiveStream['chunks']) =>
-    memory.track(changes.usesSmallBlocks === true ? splitIntoSmallBlocks(sent) : sent);
-  if (format === 'v2') {
-    const isUnchanged = !changesConsumers && added.length === 0 && laterEnd === undefined;
-    return track(isUnchanged ? chunks : rewriteArchiveV2(chunks, changeConsumer, added, laterEnd?.stateChanges ?? {}));
+): ArchiveBytes {
+  async function* read(begin: number, end: number): AsyncGenerator<Uint8Array, void> {
+    const hash = createHash('sha256');
+    const { chunks } = await openArchiveStream(archive.archivePath, archive.identity, signal, { hash, inPlace: true });
+    let position = 0;
+    for await (const chunk of chunks) {
+      if (position < end && position + chunk.length > begin)
+        yield chunk.subarray(Math.max(0, begin - position), end - position);
+      position += chunk.length;
+    }
+    assertVerifiedHash(archive, hash);
   }
-  const isRewritten = changesConsumers || isRenamed === true || changes.dropsSubjectFiles === true;
-  const rewritten = isRewritten ? rewriteArchiveV1(chunks, stream, changeConsumer) : chunks;
-  return track(prependConsumers(rewritten, stream, added));
+  return { canSeek: false, read };
+}
+
+/** @throws BackupError `archiveMismatch` if the bytes that were read for an upload are not the verified ones. */
+export function assertVerifiedHash(
+  { stream, archivePath, sha256 }: Pick<RestoreTask, 'archivePath' | 'stream' | 'sha256'>,
+  hash: Hash | undefined,
+): void {
+  if (hash?.digest('hex') === sha256) return;
+  const text = `Stream ${stream}: ${archivePath} changed after it was verified, so the restore was not completed.`;
+  throw new BackupError('archiveMismatch', `${text} Verify the backup again.`);
 }
 
 /** Reads ranges of a file into reused buffers. A rewrite makes several reads for each block, and new buffers would pile up. */

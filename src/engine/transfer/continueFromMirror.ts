@@ -74,7 +74,7 @@ export function buildMirrorReport({ mirror, doubt }: Continuation, layout?: Merg
  * @throws BackupError `notSupported` if those messages cannot be added.
  */
 export async function appendMirrorTail(
-  { config, state, sent, changes }: RewriteTask,
+  { config, state, sent, changes }: Omit<RewriteTask, 'kind' | 'path'>,
   described: MirrorArchive,
   original: OriginalArchive,
   signal: AbortSignal,

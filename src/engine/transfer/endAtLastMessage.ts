@@ -1,3 +1,4 @@
+import type { ArchivedConsumer } from '../archive/bytes/consumerState';
 import type { MessageRecord, SequenceBounds, MessageBatches } from '../archive/messages/messageSource';
 import type { LastMessage, StreamContent } from '../archive/write/streamContent';
 import type { SequencePair } from '../model';
@@ -27,10 +28,11 @@ export async function findLastKeptMessage(
 /** Returns content that ends with its last message, so that the later sequences are used again. Its consumers deliver those too. */
 export function endAtLastMessage(content: StreamContent, last: LastMessage | undefined): StreamContent {
   if (last === undefined) return content;
-  const limit = (position: SequencePair) => ({ ...position, stream: minBigint(position.stream, last.seq) });
-  const consumers = content.consumers.map(({ state, ...consumer }) => ({
-    ...consumer,
-    state: { ...state, delivered: limit(state.delivered), ackFloor: limit(state.ackFloor) },
-  }));
-  return { ...content, last, consumers };
+  return { ...content, last, consumers: content.consumers.map((each) => limitConsumer(each, last.seq)) };
+}
+
+/** Returns a consumer whose position is not after a sequence. */
+export function limitConsumer({ state, ...consumer }: ArchivedConsumer, lastSeq: bigint): ArchivedConsumer {
+  const limit = (position: SequencePair) => ({ ...position, stream: minBigint(position.stream, lastSeq) });
+  return { ...consumer, state: { ...state, delivered: limit(state.delivered), ackFloor: limit(state.ackFloor) } };
 }

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { ArchivedConsumer } from '../archive/bytes/consumerState';
 import { highestSequence } from '../archive/bytes/limits';
 import { SequenceSet } from '../archive/bytes/sequenceSet';
-import { findSectionsInRange, MessageIndexer } from '../archive/messages/messageIndex';
+import { ContentIndexer } from '../archive/messages/contentIndexer';
+import { findSectionsInRange } from '../archive/messages/messageIndex';
 import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
 import { readMessages, readSections } from '../archive/messages/readSections';
 import { findReusableBlocks, type ReusableBlock } from '../archive/messages/reusableBlocks';
@@ -14,7 +14,7 @@ import type { TransferProgress } from '../progress';
 import { throwIfAborted } from '../util/async/abort';
 import { EventLoopYielder } from '../util/async/eventLoopYielder';
 import { isServerTime, parseTimeToNanoseconds } from '../util/serverTime';
-import { openArchiveBytes } from './archiveStream';
+import { openArchiveBytes, openHashedBytes } from './archiveStream';
 import type { IndexedArchive, MergedArchive } from './threads/mergedArchive';
 import type { VerifyTask } from './threads/transferTasks';
 import { transferVerify } from './transferVerify';
@@ -39,31 +39,20 @@ export interface OriginalArchive extends IndexedArchive {
   readLastTimestamp(): Promise<bigint>;
 }
 
-/** Records the consumers in addition to the locations of the messages. */
-class ContentIndexer extends MessageIndexer {
-  readonly consumers: ArchivedConsumer[] = [];
-
-  /** A rewrite reads every section, so it needs no filters to skip some. */
-  protected override readonly hasBloomFilters = false;
-
-  consumer(consumer: ArchivedConsumer): void {
-    this.consumers.push(consumer);
-  }
-}
-
 /**
  * Verifies and indexes the archive of a rewrite or merge. Reports the verification and all later passes as a single run through
  * the file, so that progress never goes backward.
  *
+ * @param task.shouldRehash Whether each pass over all messages compares the file with `sha256` again. Default: false.
  * @throws The same errors as {@link transferVerify}.
  */
 export async function openOriginal(
-  task: Omit<VerifyTask, 'kind'> & Pick<MergedArchive, 'verified'>,
+  task: Omit<VerifyTask, 'kind'> & Pick<MergedArchive, 'verified'> & { shouldRehash?: boolean },
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
   workerFile: string,
 ): Promise<OriginalArchive> {
-  const { archivePath, stream } = task;
+  const { archivePath, stream, sha256, shouldRehash } = task;
   const report = (share: number, total: number) => {
     const bytes = Math.round(share * total);
     emit({ stream, phase: 'verify', bytes, total, archiveBytes: bytes, chunks: 0 });
@@ -76,7 +65,7 @@ export async function openOriginal(
       signal,
       { observer, workerFile, needsHash: false },
     );
-    return { summary, identity, index: observer.end(summary), consumers: observer.consumers };
+    return { summary, identity, ...observer.endContent(summary) };
   };
   const reused = await reuseVerification(archivePath, task.verified);
   const indexed = reused ?? (await verify());
@@ -112,7 +101,9 @@ export async function openOriginal(
       const sections = findSectionsInRange(index, { firstSeq, lastSeq });
       if (sections[0] !== undefined) firstSeqsRead.add(sections[0].firstSeq);
       const isInRange = ({ seq }: { seq: bigint }) => seq >= firstSeq && seq <= lastSeq;
-      for await (const batch of readMessages(index, archive, sections, { inPlace: true })) {
+      const isHashed = shouldRehash && sha256 !== undefined && sections.length === index.sections.length;
+      const bytes = isHashed ? openHashedBytes({ archivePath, stream, identity, sha256 }, signal) : archive;
+      for await (const batch of readMessages(index, bytes, sections, { inPlace: true })) {
         const selected = isInRange(batch[0]!) && isInRange(batch.at(-1)!) ? batch : batch.filter(isInRange);
         if (selected.length > 0) yield selected;
         await advance(selected.length, passCount);

@@ -1,4 +1,3 @@
-import { createHash, type Hash } from 'node:crypto';
 import { endOfFirstBlock, firstBlockHeaderEnd } from '../archive/s2/firstBlock';
 import { s2Header } from '../archive/s2/writeS2';
 import { BackupError, toPlainError } from '../errors';
@@ -10,8 +9,9 @@ import { uploadChunkSize } from '../nats/stream/uploadChunkSize';
 import type { Phase, TransferProgress } from '../progress';
 import { raceWithAbort } from '../util/async/abort';
 import { Semaphore } from '../util/async/semaphore';
-import { openArchiveForRestore } from './archiveStream';
 import { ChunkBufferPool } from './chunkBufferPool';
+import type { UploadBytes } from './convertForUpload';
+import { openUpload } from './openUpload';
 import type { TransferConnectionPool } from './threads/transferConnectionPool';
 import { ReadAhead } from './readAhead';
 import type { RestoreTask, RestoreTaskFailure, RestoreTaskResult, RestoreTaskSuccess } from './threads/transferTasks';
@@ -30,7 +30,11 @@ export class RestoreSender {
    */
   private readonly requestLock = new Semaphore(1);
 
-  constructor(private readonly connections: TransferConnectionPool) {}
+  /** @param workerFile Script for the thread that verifies a large conversion. */
+  constructor(
+    private readonly connections: TransferConnectionPool,
+    private readonly workerFile: string,
+  ) {}
 
   /**
    * Restores one stream. A failure is returned as a result that includes the step that was reached.
@@ -70,12 +74,13 @@ export class RestoreSender {
       throw new BackupError('connectionLost', text);
     }
     const rules = serverRules(task.serverVersion);
-    const hash = task.sha256 === undefined ? undefined : createHash('sha256');
-    const bufferPool = new ChunkBufferPool();
-    const chunks = await openArchiveForRestore(task, rules, hash, bufferPool, signal);
+    const memory = new ChunkBufferPool();
+    const archive = await openUpload(task, { rules, memory, signal, workerFile: this.workerFile });
     const chunkSize = uploadChunkSize(connection, rules, task.clustered === true);
-    const source = new HashedSource(task, hash, new ReadAhead(chunks, chunkSize));
-    const upload = new UploadTracker(task, emit);
+    const source = new BufferedSource(task, new ReadAhead(archive.chunks, chunkSize), () => {
+      failure.converted = archive.check() ?? undefined;
+    });
+    const upload = new UploadTracker(task, archive, emit);
     let releaseLock: () => void = () => undefined;
     try {
       // Buffer data before sending the request: the server aborts a restore after 5 s without a chunk, and a cluster
@@ -95,7 +100,7 @@ export class RestoreSender {
             if (step === 'last') releaseLock();
           },
           uploaded: (bytes, count) => {
-            bufferPool.releaseAcknowledged(bytes);
+            memory.releaseAcknowledged(bytes);
             upload.recordAcknowledged(bytes, count);
           },
           refused: (error) => (failure.refusal = toPlainError(error)),
@@ -103,10 +108,11 @@ export class RestoreSender {
         },
         signal,
       );
-      return { config, state, clockAhead: time === '' ? 0 : Date.parse(time) - Date.now(), ...upload.statistics() };
+      const clockAhead = time === '' ? 0 : Date.parse(time) - Date.now();
+      return { config, state, clockAhead, converted: failure.converted, ...upload.statistics() };
     } finally {
       releaseLock();
-      await chunks.return();
+      await archive.chunks.return();
     }
   }
 
@@ -125,12 +131,15 @@ export class RestoreSender {
 class UploadTracker {
   private phase: Phase = 'upload';
   private bytes = 0;
+  /** Bytes of the backup's archive that the acknowledged bytes stand for. */
+  private progressBytes = 0;
   private chunks = 0;
   private startedAt = 0;
   private uploadFinishedAt = 0;
 
   constructor(
     private readonly task: RestoreTask,
+    private readonly archive: UploadBytes,
     private readonly emit: EmitProgress,
   ) {}
 
@@ -145,7 +154,9 @@ class UploadTracker {
   }
 
   recordAcknowledged(bytes: number, chunks: number): void {
-    [this.bytes, this.chunks] = [bytes, chunks];
+    this.bytes = bytes;
+    this.chunks = chunks;
+    this.progressBytes = Math.max(this.progressBytes, this.archive.toArchiveBytes(bytes));
     this.report();
   }
 
@@ -158,13 +169,13 @@ class UploadTracker {
   private report(): void {
     const { stream, archiveBytes: total } = this.task;
     // An archive that is rewritten during the upload may be longer than its file.
-    const bytes = Math.min(this.bytes, total);
+    const bytes = Math.min(this.progressBytes, total);
     this.emit({ stream, phase: this.phase, bytes, total, archiveBytes: this.bytes, chunks: this.chunks });
   }
 }
 
-/** An upload source that reads ahead and checks the hash of all data that it read. */
-class HashedSource implements UploadSource {
+/** An upload source that reads ahead. */
+class BufferedSource implements UploadSource {
   /**
    * Offset at which the server creates the stream. For a V2 archive, this is the end of the first block, which contains
    * the stream's state.
@@ -173,8 +184,8 @@ class HashedSource implements UploadSource {
 
   constructor(
     private readonly task: RestoreTask,
-    private readonly hash: Hash | undefined,
     private readonly readAhead: ReadAhead,
+    readonly checkSent: UploadSource['checkSent'],
   ) {}
 
   /**
@@ -198,14 +209,5 @@ class HashedSource implements UploadSource {
 
   next(): Promise<Uint8Array | undefined> {
     return this.readAhead.next();
-  }
-
-  checkSent(): void {
-    if (this.hash?.digest('hex') === this.task.sha256) return;
-    throw new BackupError(
-      'archiveMismatch',
-      `Stream ${this.task.stream}: ${this.task.archivePath} changed after it was verified, so the restore was not ` +
-        'completed. Verify the backup again.',
-    );
   }
 }

@@ -38,7 +38,7 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
     workerFile,
     connections,
     backups: new BackupReceiver(connections, spoolThread),
-    restores: new RestoreSender(connections),
+    restores: new RestoreSender(connections, workerFile),
   };
   const send = (message: FromWorkerMessage) => port.postMessage(message);
   const keys = new KeyClient(send);
@@ -121,6 +121,9 @@ async function runTransfer(
     switch (task.kind) {
       case 'reserve':
         await thread.connections.reserve(task.settings, signal);
+        return undefined;
+      case 'disconnect':
+        await thread.connections.close();
         return undefined;
       case 'backup':
         return await thread.backups.receive(task, progress, signal);

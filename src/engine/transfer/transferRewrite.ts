@@ -10,12 +10,12 @@ import { subjectCountOf, zeroTime, type StreamContent } from '../archive/write/s
 import { readCompressionFormat } from '../disk/compressionFormat';
 import { requestKeys } from '../encryption/keyRequests';
 import { BackupError } from '../errors';
-import type { ArchiveSummary, StreamConfig } from '../model';
+import type { ArchiveFormat, ArchiveSummary, StreamConfig } from '../model';
 import type { TransferProgress } from '../progress';
 import { maxBigint } from '../util/bigintBounds';
 import { appendMirrorTail } from './continueFromMirror';
 import { endAtLastMessage, findLastKeptMessage } from './endAtLastMessage';
-import { findLastMessage, openOriginal } from './openOriginal';
+import { findLastMessage, openOriginal, type OriginalArchive } from './openOriginal';
 import type { RewriteTask, RewriteTaskResult } from './threads/rewriteTask';
 import { countPasses, temporaryEncryption, writeStreamContent } from './writeVerifiedArchive';
 
@@ -32,6 +32,30 @@ export async function transferRewrite(
   workerFile: string,
 ): Promise<RewriteTaskResult> {
   const opened = await openOriginal(task, emit, signal, workerFile);
+  const { content, format, inputBytes, check } = await prepareRewrite(task, opened, signal, workerFile);
+  const encryption = temporaryEncryption(await shouldEncryptCopy(task));
+  const { copy, state } = await writeStreamContent({ ...task, format, encryption, inputBytes }, content, workerFile);
+  return { original: opened.summary, copy, state, ...check(copy.summary) };
+}
+
+type Rewrite = Omit<RewriteTask, 'kind' | 'path'>;
+
+interface PreparedRewrite {
+  content: StreamContent;
+  format: ArchiveFormat;
+  /** Uncompressed size of the original. */
+  inputBytes: number;
+  /** Compares the summary of the written content with the original, completes it, and returns the effects of the changes. */
+  check: (copy: ArchiveSummary) => Omit<RewriteTaskResult, 'original' | 'copy' | 'state'>;
+}
+
+/** Returns the changed content of an archive. Its messages are read only while they are written. */
+export async function prepareRewrite(
+  task: Rewrite,
+  opened: OriginalArchive,
+  signal: AbortSignal,
+  workerFile: string,
+): Promise<PreparedRewrite> {
   const { mirror, lastSeq: laterSeq = 0n } = task.changes;
   const tail = mirror && (await appendMirrorTail(task, mirror, opened, signal, workerFile));
   const original = tail?.archive ?? opened;
@@ -104,24 +128,21 @@ export async function transferRewrite(
       )
     : undefined;
   const ended = endAtLastMessage(content, lastKept);
-  const encryption = temporaryEncryption(await shouldEncryptCopy(task));
-  const target = { ...task, format, encryption, inputBytes: summary.uncompressedBytes };
-  const { copy, state } = await writeStreamContent(target, ended, workerFile);
-  assertNothingLost(task, { ...summary, lastSeq: ended.last.seq, consumers }, copy.summary, dropped);
-  // A verifier cannot rule out removed messages in a V1 archive without an index, but only live ones were copied.
-  copy.summary.exact ||= summary.exact;
-  return {
-    original: opened.summary,
-    copy,
-    state,
-    endsInGap: lastKept === undefined && (last.seq > end.seq || (dropped > 0 && lastDroppedSeq === end.seq)),
-    ...(last.seq > end.seq && { skipsAfter: end.seq }),
-    dropped,
-    ...(firstDroppedSeq !== undefined && { firstDroppedSeq }),
-    ...(batchStart !== undefined && { batchStart }),
-    ...(tail && { mirror: tail.report }),
-    ...(counter && { omittedEntries: counter.summarize() }),
+  const check: PreparedRewrite['check'] = (copy) => {
+    assertNothingLost(task, { ...summary, lastSeq: ended.last.seq, consumers }, copy, dropped);
+    // A verifier cannot rule out removed messages in a V1 archive without an index, but only live ones were copied.
+    copy.exact ||= summary.exact;
+    return {
+      endsInGap: lastKept === undefined && (last.seq > end.seq || (dropped > 0 && lastDroppedSeq === end.seq)),
+      ...(last.seq > end.seq && { skipsAfter: end.seq }),
+      dropped,
+      ...(firstDroppedSeq !== undefined && { firstDroppedSeq }),
+      ...(batchStart !== undefined && { batchStart }),
+      ...(tail && { mirror: tail.report }),
+      ...(counter && { omittedEntries: counter.summarize() }),
+    };
   };
+  return { content: ended, format, inputBytes: summary.uncompressedBytes, check };
 }
 
 /** Returns whether the original is encrypted or encryption is configured. Invalid recipients must not block a restore. */
@@ -134,7 +155,7 @@ export async function shouldEncryptCopy({ archivePath }: { archivePath: string }
 }
 
 /** Returns the configuration for a V1 copy's `meta.inf`, with the storage type that the restore will request. */
-function chooseConfig({ stream, config, sent, changes }: RewriteTask, summary: ArchiveSummary): StreamConfig {
+function chooseConfig({ stream, config, sent, changes }: Rewrite, summary: ArchiveSummary): StreamConfig {
   const known = summary.config ?? config ?? sent;
   return {
     ...known,
@@ -146,7 +167,7 @@ function chooseConfig({ stream, config, sent, changes }: RewriteTask, summary: A
 }
 
 function assertNothingLost(
-  task: RewriteTask,
+  task: Rewrite,
   original: Omit<ArchiveSummary, 'consumers'> & Pick<StreamContent, 'consumers'>,
   copy: ArchiveSummary,
   dropped: number,

@@ -1,17 +1,20 @@
 import { setImmediate } from 'node:timers/promises';
 import type { MessageObserver } from '../archive/bytes/messageObserver';
 import { SequenceRecorder } from '../archive/bytes/sequenceRecorder';
+import { ContentIndexer } from '../archive/messages/contentIndexer';
 import { createArchiveVerifier } from '../archive/open';
 import { readChunks, readFileIdentity, type FileIdentity } from '../disk/archiveFile';
 import { findMisspelling } from '../config/fields/fieldSpelling';
 import { findUnreadableValue } from '../config/fields/unreadableValue';
 import { withoutNullFields } from '../config/fields/withoutNullFields';
+import { readCompressionFormat } from '../disk/compressionFormat';
 import type { ConfigurationKind } from '../results/configurationResults';
 import { BackupError, toBackupError } from '../errors';
 import type { ArchiveSummary, JsonObject } from '../model';
 import type { TransferProgress } from '../progress';
 import { throwIfAborted } from '../util/async/abort';
 import { openArchiveStream } from './archiveStream';
+import { gainsFromV1 } from './gainsFromV1';
 import { createArchiveHash, createInlineHash, type Sha256 } from './threads/hashThread';
 import type { VerifyTask, VerifyTaskResult } from './threads/transferTasks';
 import { progressIntervalMs } from './threads/workerProtocol';
@@ -47,12 +50,20 @@ export async function transferVerify(
     );
   const identity = await readFileIdentity(task.archivePath);
   const hash = needsHash || task.sha256 !== undefined ? await createArchiveHash(identity.size, workerFile) : undefined;
+  const indexer = task.isForUpload ? new ContentIndexer() : undefined;
   try {
-    const summary = await verifyAndHashArchive(task, { identity, hash, ...observers }, emit, signal);
+    const options = { identity, hash, ...(indexer && { observer: indexer }), ...observers };
+    const summary = await verifyAndHashArchive(task, options, emit, signal);
     const sha256 = await hash?.digest();
     checkHash(task, sha256);
     checkConfigurations(summary);
-    return { summary: removeNullFields(summary), sha256, identity };
+    const verified = { summary: removeNullFields(summary), identity };
+    if (
+      !indexer ||
+      !gainsFromV1({ ...summary, isEncrypted: (await readCompressionFormat(task.archivePath)) === 'age' })
+    )
+      return { ...verified, sha256 };
+    return { ...verified, sha256, convertible: { ...verified, ...indexer.endContent(summary) } };
   } catch (error) {
     if (toBackupError(error).code === 'keyRequired') await checkCiphertext(task, identity, emit, signal);
     throw error;

@@ -7,6 +7,7 @@ import { readFileIdentity } from '../disk/archiveFile';
 import { exclusiveCreateFlags, privateFileMode } from '../disk/privateFile';
 import { createKeyForFile, type Encryption } from '../encryption/fileKeys';
 import type { ArchiveFormat, JsonObject } from '../model';
+import { gainsFromV1 } from './gainsFromV1';
 import type { RewriteTask, RewriteTaskResult } from './threads/rewriteTask';
 import { startVerifyingSink, withWriteErrors } from './threads/verifyingSink';
 import { removeNullFields } from './transferVerify';
@@ -21,11 +22,18 @@ interface TargetFile extends Pick<RewriteTask, 'path' | 'stream' | 'sent'> {
    * the file was modified, and a server checks the CRC of every chunk. Default: false.
    */
   shouldHash?: boolean;
+  /** Whether the result has `convertible`. Default: false. */
+  shouldIndex?: boolean;
 }
 
 /** Returns the encryption of a temporary copy, which only this process can then decrypt. */
 export function temporaryEncryption(isEncrypted: boolean): Encryption | undefined {
   return isEncrypted ? { recipients: [], isTemporary: true } : undefined;
+}
+
+/** Returns whether a second thread verifies an archive that is written from this many uncompressed bytes. */
+export function needsVerifyingThread(inputBytes: number): boolean {
+  return inputBytes >= minThreadedVerificationBytes && availableParallelism() > 1;
 }
 
 /** Returns how often writing an archive reads its messages. */
@@ -44,10 +52,10 @@ export async function writeStreamContent(
   workerFile: string,
 ): ReturnType<typeof writeVerifiedArchive> {
   const writeArchive = target.format === 'v1' ? writeArchiveV1 : writeArchiveV2;
-  const usesThread = target.inputBytes >= minThreadedVerificationBytes && availableParallelism() > 1;
-  return await writeVerifiedArchive(target, usesThread ? workerFile : undefined, (write) =>
-    writeArchive(content, write),
-  );
+  const { format, inputBytes, encryption } = target;
+  const shouldIndex = gainsFromV1({ format, bytes: inputBytes, isEncrypted: encryption !== undefined });
+  const threadFile = needsVerifyingThread(inputBytes) ? workerFile : undefined;
+  return await writeVerifiedArchive({ ...target, shouldIndex }, threadFile, (write) => writeArchive(content, write));
 }
 
 /**
@@ -58,20 +66,26 @@ export async function writeStreamContent(
  * @throws BackupError `diskFull`, `fileAccess`; `internal` if the archive fails verification; any error from `produce`
  */
 export async function writeVerifiedArchive(
-  { path, stream, sent, encryption, shouldHash = false }: TargetFile,
+  { path, stream, sent, encryption, shouldHash = false, shouldIndex = false }: TargetFile,
   workerFile: string | undefined,
   produce: (write: WriteBytes) => Promise<JsonObject>,
 ): Promise<Pick<RewriteTaskResult, 'copy' | 'state'>> {
   const key = await createKeyForFile(encryption);
   const file = withWriteErrors(path, () => openSync(path, exclusiveCreateFlags, privateFileMode));
   async function fillFile() {
-    const sink = await startVerifyingSink({ file, path, stream, key, shouldHash, ...(sent && { sent }) }, workerFile);
+    const sink = await startVerifyingSink(
+      { file, path, stream, key, shouldHash, shouldIndex, ...(sent && { sent }) },
+      workerFile,
+    );
     try {
       return { state: await produce((bytes) => sink.write(bytes)), ...(await sink.end()) };
     } finally {
       await sink.dispose();
     }
   }
-  const { state, summary, sha256 } = await fillFile().finally(() => withWriteErrors(path, () => closeSync(file)));
-  return { copy: { summary: removeNullFields(summary), sha256, identity: await readFileIdentity(path) }, state };
+  const { state, summary, sha256, content } = await fillFile().finally(() =>
+    withWriteErrors(path, () => closeSync(file)),
+  );
+  const verified = { summary: removeNullFields(summary), identity: await readFileIdentity(path) };
+  return { copy: { ...verified, sha256, convertible: content && { ...verified, ...content } }, state };
 }

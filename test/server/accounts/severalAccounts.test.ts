@@ -2,9 +2,11 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isSetFolderName } from '../../../src/engine/backupSet/layout/layout';
+import { useCleanUp } from '../../support/disk/cleanUp';
 import { eventually } from '../../support/eventually';
+import { startNatsServer } from '../../support/servers/natsServer';
 import { natsServerPath, natsServerVersions, newestVersion } from '../../support/servers/tools';
-import { readGauges, useTenants } from '../../support/servers/useTenants';
+import { readGauges, tenantsConfig, useTenants } from '../../support/servers/useTenants';
 import { writeContextFiles } from '../../support/vscode/contextFiles';
 
 interface Accounts {
@@ -15,6 +17,7 @@ const all = ['--context', './accounts'];
 
 describe('a command for several accounts', () => {
   const site = useTenants();
+  const cleanUp = useCleanUp();
   const { run, folder } = site;
   const listSets = (name: string, location = 'jetstream-backups') =>
     existsSync(folder(location, name)) ? readdirSync(folder(location, name)).filter(isSetFolderName).sort() : [];
@@ -43,6 +46,19 @@ describe('a command for several accounts', () => {
       [1, 0],
     );
     assert.deepEqual(await readCodes(6, 'status'), { billing: 6, orders: 0, sys: 'skipped' });
+  });
+
+  it('closes the connections of each account before its thread serves another', async () => {
+    const config = `${tenantsConfig}\nmax_connections: 6`;
+    const limited = cleanUp(await startNatsServer({ version: newestVersion, config }), (each) => each.stop());
+    await site.as('staging', (_, jsm) => jsm.streams.add({ name: 'LOGS' }), limited.url);
+    mkdirSync(folder('many'));
+    const names = Array.from({ length: 12 }, (_, index) => `tenant${index}`);
+    for (const name of names) site.writeContext(`many/${name}.json`, 'staging', { url: limited.url });
+    assert.deepEqual(
+      await readCodes(0, 'backup', '--context', './many'),
+      Object.fromEntries(names.map((name) => [name, 0])),
+    );
   });
 
   it('rejects a selection that could mix two accounts, before it connects @quick', async () => {

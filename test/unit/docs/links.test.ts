@@ -82,10 +82,7 @@ describe('the documentation', () => {
 
   it("links from no user's page to a developer's page", () => {
     const isForDevelopers = (page: string) => /^(CONTRIBUTING|ARCHITECTURE|docs\/development\/)/.test(page);
-    // The benchmarks name the command that measured them.
-    const userPages = pages.filter(
-      (page) => page.startsWith('docs/') && !isForDevelopers(page) && !page.endsWith('benchmarks.md'),
-    );
+    const userPages = pages.filter((page) => page.startsWith('docs/') && !isForDevelopers(page));
     assert.deepEqual(
       links.filter(({ page, target }) => userPages.includes(page) && isForDevelopers(target)),
       [],

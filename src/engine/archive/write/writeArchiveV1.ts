@@ -19,11 +19,23 @@ import { ContentTally, type LastMessage, type StreamContent, type WriteBytes } f
  * @throws BackupError `limitExceeded` if a file store cannot hold a message.
  */
 export async function writeArchiveV1(content: StreamContent, write: WriteBytes): Promise<JsonObject> {
+  const steps = writeArchiveV1InSteps(content, write);
+  for (;;) {
+    const step = await steps.next();
+    if (step.done) return step.value;
+  }
+}
+
+/** Works like {@link writeArchiveV1}, but pauses after each batch of messages until the next step is requested. */
+export async function* writeArchiveV1InSteps(
+  content: StreamContent,
+  write: WriteBytes,
+): AsyncGenerator<void, JsonObject> {
   const { config, created: streamCreated = new Date().toISOString() } = content;
   const tar = new CompressedTarWriter(write);
   tar.writeMeta('', { Created: streamCreated, ...config, storage: 'file' }, hashKeys.stream(config.name));
   const tally = new ContentTally(content, 'file');
-  await writeMessages(content, tally, tar);
+  yield* writeMessages(content, tally, tar);
   for (const consumer of tally.buildConsumers())
     tar.writeConsumer(config.name, { created: streamCreated, ...consumer });
   tar.end();
@@ -31,19 +43,24 @@ export async function writeArchiveV1(content: StreamContent, write: WriteBytes):
 }
 
 /** Writes the messages as blocks. Copying a reusable block saves the time to read, hash and compress its messages. */
-async function writeMessages(content: StreamContent, tally: ContentTally, tar: CompressedTarWriter): Promise<void> {
+async function* writeMessages(
+  content: StreamContent,
+  tally: ContentTally,
+  tar: CompressedTarWriter,
+): AsyncGenerator<void, void> {
   const blocks = new BlockWriter(content.config.name, (path, bytes) => tar.writeFile(path, bytes));
   let nextSeq = 0n;
-  const writeUpTo = async (lastSeq: bigint) => {
+  async function* writeUpTo(lastSeq: bigint): AsyncGenerator<void, void> {
     for await (const batch of content.messages({ firstSeq: nextSeq, lastSeq })) {
       tally.add(batch);
       for (const message of batch) blocks.add(message);
+      yield;
     }
     nextSeq = lastSeq + 1n;
-  };
+  }
   for (const block of content.reusableBlocks ?? []) {
     if (block.format !== 'v1') continue;
-    await writeUpTo(block.firstSeq - 1n);
+    yield* writeUpTo(block.firstSeq - 1n);
     if (!blocks.reserve(block)) continue;
     // The state has the time of the first message.
     if (tally.isEmpty) for await (const batch of content.messages(block)) tally.add(batch);
@@ -51,7 +68,7 @@ async function writeMessages(content: StreamContent, tally: ContentTally, tar: C
     await tar.copyBlock(block);
     nextSeq = block.lastSeq + 1n;
   }
-  await writeUpTo(highestSequence);
+  yield* writeUpTo(highestSequence);
   blocks.end(content.last);
 }
 

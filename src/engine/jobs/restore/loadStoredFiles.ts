@@ -17,7 +17,7 @@ import { isOutage } from '../server/outages';
 import { ServerLock } from '../server/serverLock';
 import { continueAfterOutage, withApi } from '../server/withApi';
 import { findSourcesReadingOrigin } from './plan/effects/restoredReaders';
-import { describeBackup, maxConcurrentLoads, withOverwriteWarning } from './plan/planStoredFiles';
+import { describeBackup, maxConcurrentLoads, withoutStoredFiles, withOverwriteWarning } from './plan/planStoredFiles';
 import { rejectPlannedStream, type PlannedStream, type PlannedUpload, type RestorePlan } from './plan/restorePlan';
 import type { ReplaceRequest } from './replace/replaceStream';
 import { buildLoadObservations } from './replace/restoreObservations';
@@ -38,7 +38,7 @@ export async function loadStoredFiles(
   plan: RestorePlan,
   ctx: OperationContext,
 ): Promise<RestorePlan> {
-  const pending = new Set(plan.streams.filter(({ action, mayHaveFiles }) => action === 'restore' && mayHaveFiles));
+  const pending = new Set(plan.streams.filter(({ action, fileTest }) => action === 'restore' && fileTest));
   if (pending.size === 0) return plan;
   assertWritable(request.settings);
   const target = { ...request, server: plan.server };
@@ -98,6 +98,7 @@ async function loadStream(
     if (error.serverCode === undefined && error.code !== 'permissionDenied') throw error;
     await withdrawStarts();
     if (isStoreFailure(error)) return { ...rejectPlannedStream(planned, unreadableFilesError(name)), exists: false };
+    if (planned.fileTest === 'optional') return planned;
     const warned = withOverwriteWarning(planned, `the server did not create it: ${error.serverText ?? error.code}`);
     emit({ kind: 'message', level: 'warning', text: textOfWarning(warned.warnings.at(-1) ?? '') });
     return warned;
@@ -111,7 +112,7 @@ async function loadStream(
   if (isEmptyLoad(loaded)) {
     await api.deleteStream(name);
     await withdrawStarts((follower) => hasForgottenPosition(api, follower, upload));
-    return planned;
+    return withoutStoredFiles(planned);
   }
   const { shortfall } = await setStarts(loaded.state.lastSeq);
   for (const text of shortfall.nextSteps) emit({ kind: 'message', level: 'warning', text });

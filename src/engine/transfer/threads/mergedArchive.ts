@@ -1,14 +1,11 @@
-import type { ArchivedConsumer } from '../../archive/bytes/consumerState';
-import type { MessageIndex } from '../../archive/messages/messageIndex';
+import type { IndexedContent } from '../../archive/messages/contentIndexer';
 import type { FileIdentity } from '../../disk/archiveFile';
 import type { ArchiveSummary, ConsumerSnapshot, JsonObject, StreamConfig } from '../../model';
 
 /** The result of verifying and indexing an archive. */
-export interface IndexedArchive {
+export interface IndexedArchive extends IndexedContent {
   summary: ArchiveSummary;
   identity: FileIdentity;
-  index: MessageIndex;
-  consumers: ArchivedConsumer[];
 }
 
 /** An archive to merge, and the facts that its backup set records about it. */

@@ -10,7 +10,7 @@ import type {
   StreamConfig,
 } from '../../model';
 import type { MirrorReport } from '../../results/runResults';
-import type { MirrorArchive } from './mergedArchive';
+import type { IndexedArchive, MirrorArchive } from './mergedArchive';
 
 /** The changes that a rewrite makes. The sequences, timestamps and headers of messages are preserved. */
 export interface ArchiveChanges {
@@ -71,7 +71,13 @@ export interface RewriteTaskResult {
   /** Contents of the original archive. */
   original: ArchiveSummary;
   /** The verified copy. */
-  copy: { summary: ArchiveSummary; sha256: string | undefined; identity: FileIdentity };
+  copy: {
+    summary: ArchiveSummary;
+    sha256: string | undefined;
+    identity: FileIdentity;
+    /** See `VerifyTaskResult.convertible`. */
+    convertible?: IndexedArchive | undefined;
+  };
   /** Stream state of the copy, in the form of `backup.json`. */
   state: JsonObject;
   /** Whether the changes have left the last sequence without a message. */

@@ -74,6 +74,13 @@ export class TransferConnectionPool {
     );
   }
 
+  /** Closes all connections. No transfer may be in progress. Never throws. */
+  async close(): Promise<void> {
+    const reserves = [...this.reserves.values()].map((opening) => opening.then((connection) => connection.close()));
+    await Promise.allSettled([...[...this.entries].map(closeEntry), ...reserves]);
+    this.entries.clear();
+  }
+
   /** Retires a connection whose credentials have been renewed, because the server closes it when the old ones expire. */
   private async retireIfOutdated(settings: ConnectionSettings, signal: AbortSignal): Promise<void> {
     if (settings.credentialFiles === undefined) return;

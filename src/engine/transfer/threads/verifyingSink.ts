@@ -3,6 +3,7 @@ import type { MessagePort } from 'node:worker_threads';
 import type { FileKey } from '../../archive/age/ageHeader';
 import { AgeEncryptor } from '../../archive/age/agePayload';
 import { loadWasm } from '../../archive/bytes/wasm';
+import { ContentIndexer, type IndexedContent } from '../../archive/messages/contentIndexer';
 import { createArchiveVerifier } from '../../archive/open';
 import { withFileErrorsSync } from '../../disk/fileError';
 import { writeAllSync } from '../../disk/privateFile';
@@ -12,16 +13,18 @@ import type { RewriteTask } from './rewriteTask';
 import { serveRing, startRingThread, type ByteSink, type RingThread } from './ringThread';
 
 interface SinkOptions extends Pick<RewriteTask, 'path' | 'stream' | 'sent'> {
-  /** Descriptor of the file at `path`, which must stay open until the sink is disposed of. */
-  file: number;
+  /** Descriptor of the file at `path`, which must stay open until the sink is disposed of. Default: the sink only verifies. */
+  file?: number;
   /** A new key, or undefined for an unencrypted archive. */
-  key: FileKey | undefined;
-  shouldHash: boolean;
+  key?: FileKey | undefined;
+  shouldHash?: boolean;
+  shouldIndex?: boolean;
 }
 
 interface SinkResult {
   summary: ArchiveSummary;
   sha256: string | undefined;
+  content: IndexedContent | undefined;
 }
 
 /**
@@ -55,13 +58,15 @@ async function createVerifyingSink({
   sent,
   key,
   shouldHash,
+  shouldIndex,
 }: SinkOptions): Promise<ByteSink<SinkResult>> {
   // Reserve the memory now, so that a thread that cannot get it fails to start.
   loadWasm();
-  const verifier = createArchiveVerifier(sent === undefined ? {} : { sent });
+  const observer = shouldIndex ? new ContentIndexer() : undefined;
+  const verifier = createArchiveVerifier({ observer, ...(sent && { sent }) });
   const hash = shouldHash ? createHash('sha256') : undefined;
   const writeToFile = (bytes: Uint8Array) => {
-    withWriteErrors(path, () => writeAllSync(file, bytes));
+    if (file !== undefined) withWriteErrors(path, () => writeAllSync(file, bytes));
     hash?.update(bytes);
   };
   const output =
@@ -73,7 +78,10 @@ async function createVerifyingSink({
     },
     end: () => {
       output.end();
-      return { summary: withVerificationErrors(stream, () => verifier.end()), sha256: hash?.digest('hex') };
+      return withVerificationErrors(stream, () => {
+        const summary = verifier.end();
+        return { summary, sha256: hash?.digest('hex'), content: observer?.endContent(summary) };
+      });
     },
   };
 }

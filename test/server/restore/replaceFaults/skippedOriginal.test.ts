@@ -29,7 +29,7 @@ describe('restoring a V2 archive over a skipped stream whose files were not load
   const replace = async (url: string, source: string) => {
     const planned = await planReplace(url, 'ORDERS', { source, safetyFolder: temp('safe') });
     // A plan omits that step for a user who may not delete streams.
-    for (const stream of planned.plan.streams) delete stream.mayHaveFiles;
+    for (const stream of planned.plan.streams) delete stream.fileTest;
     return await runReplace(planned);
   };
 

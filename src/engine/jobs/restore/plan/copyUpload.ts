@@ -3,6 +3,7 @@ import { lastMessageOf } from '../../../archive/write/streamContent';
 import { BackupError } from '../../../errors';
 import { toStreamState } from '../../../nats/api/replies';
 import type { ArchiveChanges } from '../../../transfer/threads/rewriteTask';
+import type { ConvertedContent } from '../../../transfer/threads/transferTasks';
 import { withWorkers } from '../../../transfer/threads/workerPool';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
@@ -23,6 +24,37 @@ const minorGapBytes = 16 * 1024 * 1024;
 export function hasEquivalentV1({ upload, v1Variants }: UploadedStream): boolean {
   const isSparse = estimateGapBytes(upload.summary) > Math.max(minorGapBytes, upload.summary.bytes);
   return !isSparse && v1Variants?.[0]?.limits.length === 0 && describeConversion(upload).length === 0;
+}
+
+/** Returns whether a V2 upload takes less time as V1, and ends the same. */
+export function isFasterAsV1(planned: UploadedStream): boolean {
+  const { convertible, conditions } = planned.upload;
+  return convertible !== undefined && !conditions?.isUpdateDenied && hasEquivalentV1(planned);
+}
+
+/** Returns the changes that turn a V2 upload into V1. Without `keptCreated`, they give the stream a new identity, as V2 does. */
+export function buildV1Changes({ summary: { lastSeq }, keptCreated }: PlannedUpload): ArchiveChanges {
+  return { format: 'v1', lastSeq, ...(keptCreated === undefined ? { isNewStream: true } : { created: keptCreated }) };
+}
+
+/** Returns the stream with an upload that is converted to V1 while it is sent. Its summary is a prediction until {@link withContent}. */
+export function withConversion(planned: UploadedStream): UploadedStream {
+  const { upload } = planned;
+  const { source, summary, convertible: verified, addedConsumers = [] } = upload;
+  const omittedConsumers = source.missingConsumers.map(({ name }) => name);
+  const task = {
+    config: source.config,
+    state: source.state,
+    changes: buildV1Changes(upload),
+    omittedConsumers,
+    verified,
+  };
+  const consumers = summary.consumers.filter(({ name }) => !addedConsumers.includes(name));
+  const uncompressedBytes = summary.bytes + estimateGapBytes(summary);
+  const predicted = { ...summary, format: 'v1' as const, consumers, uncompressedBytes };
+  delete predicted.firstExpiryTime;
+  const converting = { ...planned, upload: { ...upload, conversion: { task, original: summary } } };
+  return withContent(converting, { summary: predicted, state: source.state });
 }
 
 /**
@@ -52,34 +84,41 @@ export async function copyUpload(
 
 /** Returns the stream with a copy from {@link copyUpload} in place of its archive. */
 export function withCopy(planned: UploadedStream, archive: RewrittenArchive): UploadedStream {
-  const upload = { ...planned.upload };
-  delete upload.download;
-  const { source, summary, rewritten: earlier } = upload;
   const { path, remove, copy, state } = archive;
+  const { source, rewritten: earlier } = planned.upload;
+  const { upload, ...copied } = withContent(planned, { summary: copy.summary, state });
+  delete upload.download;
+  const changes = { ...earlier?.changes, ...archive.changes };
+  const rewritten = { ...archive, originalState: source.state, ...earlier, path, remove, copy, state, changes };
+  const { sha256, identity, convertible } = copy;
+  return { ...copied, upload: { ...upload, sha256, identity, convertible, rewritten } };
+}
+
+/** Returns the stream with the content of a copy or a conversion of its archive. */
+export function withContent(planned: UploadedStream, { summary: changed, state }: ConvertedContent): UploadedStream {
+  const { upload } = planned;
+  const { source, summary } = upload;
   // The plan's summary has the configurations that the consumers get during the upload.
   const configs = new Map(summary.consumers.map((each) => [each.name, each.config]));
-  const archived = copy.summary.consumers.map((each) => ({ ...each, config: configs.get(each.name) ?? each.config }));
+  const archived = changed.consumers.map((each) => ({ ...each, config: configs.get(each.name) ?? each.config }));
   const consumers = [...archived, ...addedConsumersOf(upload)].map((each) =>
-    copy.summary.format === 'v1' && each.config.mem_storage === true
+    changed.format === 'v1' && each.config.mem_storage === true
       ? { ...each, config: { ...each.config, mem_storage: false } }
       : each,
   );
   // The plan's size includes the consumers that are added during the upload.
-  const uncompressedBytes = Math.max(copy.summary.uncompressedBytes, summary.uncompressedBytes);
-  const changes = { ...earlier?.changes, ...archive.changes };
+  const uncompressedBytes = Math.max(changed.uncompressedBytes, summary.uncompressedBytes);
   // `listV1Variants` allows the conversion of an interest stream only because of the temporary retention.
-  const conditions = copy.summary.format === summary.format ? {} : { isUpdateDenied: false };
+  const conditions = changed.format === summary.format ? {} : { isUpdateDenied: false };
   const copied = {
     ...upload,
-    ...copy,
     laterEnd: undefined,
     source: { ...source, state },
-    summary: { ...copy.summary, consumers, uncompressedBytes, exact: copy.summary.exact || summary.exact },
-    rewritten: { ...archive, originalState: source.state, ...earlier, path, remove, copy, state, changes },
+    summary: { ...changed, consumers, uncompressedBytes, exact: changed.exact || summary.exact },
   };
   return {
     ...planned,
-    expected: { ...statisticsOfArchive(copy.summary), consumers: planned.expected.consumers },
+    expected: { ...statisticsOfArchive(changed), consumers: planned.expected.consumers },
     upload: withConditions(copied, conditions),
   };
 }

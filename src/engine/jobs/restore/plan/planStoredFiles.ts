@@ -12,6 +12,8 @@ import type { PlanNote } from '../../run/planNotes';
 import { orFalseWithoutReply } from '../../safety/swapObstacles';
 import { identifyDeployment } from '../../server/knownServer';
 import { createLoadedStreamError, type LoadedStreamBackup } from '../../server/loadedStreams';
+import { withConditions } from './chooseUploadMethod';
+import { isFasterAsV1 } from './copyUpload';
 import { acceptsStart } from './effects/planFollowers';
 import type { RestoreTarget } from './readTarget';
 import {
@@ -30,10 +32,18 @@ export async function planStoredFiles(
   api: JetStreamApi,
   streams: PlannedStream[],
   { account, listing }: RestoreTarget,
-  { manifest, followsDeletion, isTrial, isRepair = false }: RestoreRequest & { manifest: Manifest | undefined },
+  {
+    manifest,
+    followsDeletion,
+    isTrial,
+    isDrill,
+    isRepair = false,
+  }: RestoreRequest & { manifest: Manifest | undefined },
 ): Promise<PlannedStream[]> {
   // A cluster keeps the assignment of a skipped stream, so that stream is never missing.
   if (api.clustered || followsDeletion || isTrial) return streams;
+  // The server of a drill is new.
+  if (isDrill) return streams.map(withoutStoredFiles);
   const server = {
     deployment: identifyDeployment(api),
     isHandledLocally: api.isHandledLocally,
@@ -46,17 +56,25 @@ export async function planStoredFiles(
     if (action !== 'restore' || upload === undefined || discardsUpload) return planned;
     const format = api.rules.readsArchiveV2 ? upload.summary.format : 'v1';
     const mayHaveFiles = mayKeepFiles[format] && renamedFrom === undefined && upload.config.storage !== 'memory';
-    if (!mayHaveFiles && !listing.emptyLoads?.includes(name)) return planned;
+    const isNeeded = mayHaveFiles || listing.emptyLoads?.includes(name) === true;
+    const loadFollowers = sourcing
+      .filter(({ config }) => acceptsStart(config, upload))
+      .map(({ config }) => config.name);
+    // `mayKeepFiles` can be wrong, so only the test allows a conversion for speed. That does not justify changing a follower.
+    if (!isNeeded && (loadFollowers.length > 0 || !isFasterAsV1({ ...planned, upload }))) return planned;
     const obstacle =
       account.limits.maxBytesRequired && !api.rules.discardNewKeepsLoadedFiles
         ? 'the account requires max_bytes'
         : !(await mayLoad(api, name)) && 'this user may not create, update and delete it';
-    if (obstacle) return withOverwriteWarning(planned, obstacle);
-    const loadFollowers = sourcing
-      .filter(({ config }) => acceptsStart(config, upload))
-      .map(({ config }) => config.name);
-    return { ...planned, mayHaveFiles: true as const, loadFollowers };
+    if (obstacle) return isNeeded ? withOverwriteWarning(planned, obstacle) : planned;
+    return { ...planned, fileTest: isNeeded ? ('needed' as const) : ('optional' as const), loadFollowers };
   });
+}
+
+/** Returns a stream of which the server is known to have no files, so that its upload may be converted. */
+export function withoutStoredFiles(planned: PlannedStream): PlannedStream {
+  const { upload } = planned;
+  return upload ? { ...planned, upload: withConditions(upload, { hasNoStoredFiles: true }) } : planned;
 }
 
 /** @param obstacle The reason why the files cannot be loaded, as a clause that continues "because". */

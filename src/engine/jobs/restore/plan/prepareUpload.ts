@@ -53,7 +53,7 @@ export function prepareUpload(
   const renamed = name === from ? {} : { renamedFrom: from };
   if ('error' in verified) return { name, ...renamed, error: verified.error };
   const { source, found, download, rewritten } = verified;
-  const { summary, sha256, identity } = found;
+  const { summary, sha256, identity, convertible } = found;
   const saved = declared.get(name)?.extend(server.streams.omitTakenSubjects(source.config)) ?? source.config;
   const { config, warnings } = buildRestoreConfig({ ...saved, name }, summary, request.overrides, server);
   const upload = {
@@ -61,6 +61,7 @@ export function prepareUpload(
     summary,
     sha256,
     identity,
+    convertible,
     config,
     ...(download && { download }),
     ...(rewritten && { rewritten }),

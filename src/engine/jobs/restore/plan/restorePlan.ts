@@ -31,6 +31,7 @@ import type {
 } from '../../../results/runResults';
 import type { MirrorArchive } from '../../../transfer/threads/mergedArchive';
 import type { EarlierMerge } from '../../../transfer/threads/mergeTask';
+import type { Conversion, VerifyTaskResult } from '../../../transfer/threads/transferTasks';
 import { isInsideFolder } from '../../../util/paths';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import type { StreamFingerprint } from '../../safety/streamFingerprint';
@@ -238,9 +239,12 @@ export interface PlannedStream extends WarningFields {
   skipWarning?: string;
   /** Present if a skipped stream has only a part of its backup. It has `differences` if a restore may not have finished. */
   shortfall?: Pick<StreamRestoreResult, 'differences' | 'advice' | 'steps'>;
-  /** Set if the server may have skipped the missing stream at startup. `loadStoredFiles` must then run before the upload. */
-  mayHaveFiles?: true;
-  /** The sourcing streams that would take the stream of `loadStoredFiles` for a new origin. Present with `mayHaveFiles`. */
+  /**
+   * Set if `loadStoredFiles` tests the missing stream before its upload. The test is `needed` if the server may have skipped the stream
+   * at startup, and otherwise only allows a conversion.
+   */
+  fileTest?: 'needed' | 'optional';
+  /** The sourcing streams that would take the stream of `loadStoredFiles` for a new origin. Present with `fileTest`. */
   loadFollowers?: string[];
   /** Exact numbers of the backup's messages that the request's filter keeps and drops. Absent without a filter. */
   filtered?: { kept: number; dropped: number };
@@ -414,6 +418,10 @@ export interface PlannedUpload {
   download?: Pick<DownloadedArchive, 'path' | 'sha256'>;
   /** The temporary copy that is uploaded instead of the backup's archive. The other fields then describe the copy. */
   rewritten?: RewrittenUpload;
+  /** Present if the file is worth converting for its upload. */
+  convertible?: VerifyTaskResult['convertible'];
+  /** Present if the file is converted during its upload. The other fields then describe the result, except for the file's hash and size. */
+  conversion?: { task: Conversion; original: ArchiveSummary };
   /** A V1 copy that was written before the stream was paused. It may end at an earlier sequence. */
   preparedV1?: RewrittenArchive | undefined;
   /** Present if the plan has accepted the stream. `findUploadMethod` derives the method from them. */
@@ -435,6 +443,8 @@ export interface UploadConditions extends Pick<JetStreamApi, 'rules' | 'clustere
   hasScaleUpObstacle?: boolean;
   /** Whether the consumer of `holdMessages` cannot be created. */
   hasHoldObstacle?: boolean;
+  /** Whether the server is known to have no files of the stream, which a V1 upload would delete. */
+  hasNoStoredFiles?: boolean;
 }
 
 /** The result of `chooseUploadMethod`. */

@@ -28,11 +28,11 @@ import {
   type RestoreRequest,
 } from '../plan/restorePlan';
 import { findReusedSequences, offerBackupSequences, resolveNextSequence } from '../rewrite/nextSequence';
-import { convertUpload } from '../upload/attempts/convertUpload';
 import { backUpAndDelete, discardSafetyBackup, type SavedOriginal } from './backUpAndDelete';
 import { continueSequences } from './continueSequences';
 import { createStabilityCheck } from './createStabilityCheck';
 import { findPublisherObstacle } from './findPublisherObstacle';
+import { prepareV1Copy } from './prepareV1Copy';
 import { ReplacementSpace } from './replacementSpace';
 import { buildMergeObservations, buildRestoreObservations, sampleOfUpload } from './restoreObservations';
 import { rollBackReplacement } from './rollBackReplacement';
@@ -81,7 +81,7 @@ export async function replaceStream(
       const { upload } = continued;
       if (upload === undefined || upload.preparedV1) return;
       if (!hasEquivalentV1({ ...continued, upload }) && !(mayDropByTtl(upload) && continued.v1Variants?.length)) return;
-      continued = { ...continued, upload: { ...upload, preparedV1: await convertUpload(plan, upload, ctx) } };
+      continued = { ...continued, upload: { ...upload, preparedV1: await prepareV1Copy(plan, upload, ctx) } };
     },
     update: async ({ lastSeq }) => ({
       plan,

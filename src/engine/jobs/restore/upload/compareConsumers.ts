@@ -185,10 +185,10 @@ export function describeSkip(consumer: string, savedSeq: bigint): Difference {
 
 /** Returns the durable consumers to which the restore has given another start or storage. */
 export function findChangedConsumers(
-  { source, rewritten }: PlannedUpload,
+  { source, rewritten, conversion }: PlannedUpload,
   consumers: readonly ConsumerInfo[],
 ): ChangedConsumer[] {
-  const candidates = [...source.missingConsumers, ...(rewritten?.original.consumers ?? [])];
+  const candidates = [...source.missingConsumers, ...((rewritten ?? conversion)?.original.consumers ?? [])];
   const savedConfigs = new Map(candidates.map(({ name, config }) => [name, config]));
   for (const config of rewritten?.changes.consumers ?? []) savedConfigs.set(config.durable_name ?? '', config);
   return consumers.flatMap(({ name, config }) => {

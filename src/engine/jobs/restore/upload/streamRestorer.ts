@@ -4,7 +4,6 @@ import type { StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { isStalledRestore } from '../../../nats/api/serverTexts';
 import { stepsFieldOf } from '../../../nextStep';
-import type { Emit } from '../../../progress';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import type {
   RestoreTaskFailure,
@@ -14,7 +13,6 @@ import type {
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { onAbort, throwIfAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
-import { Semaphore } from '../../../util/async/semaphore';
 import { formatBytes, withFinalPeriod } from '../../../util/text/format';
 import { TakenOverError } from '../../journal/takeover';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
@@ -35,7 +33,7 @@ import {
 import { buildAddedConsumers } from '../plan/addOmittedConsumers';
 import { startsWithArchiveData } from '../plan/archiveData';
 import { findUploadMethod } from '../plan/chooseUploadMethod';
-import type { UploadedStream } from '../plan/copyUpload';
+import { withContent, type UploadedStream } from '../plan/copyUpload';
 import { createPlacementRetry } from '../plan/probePlacement';
 import {
   archivePathOf,
@@ -48,10 +46,8 @@ import {
   type RestoreRequest,
 } from '../plan/restorePlan';
 import { storageReportDelayMs } from '../plan/space/spaceProbe';
-import type { RewrittenArchive } from '../rewrite/rewriteArchive';
 import { classifyLeftover, isLoadedFromExistingFiles } from './attempts/classifyLeftover';
 import { cleanUpFailedRestore, describeLeftBehind, listCompletionSteps } from './attempts/cleanUpFailedRestore';
-import { convertUpload } from './attempts/convertUpload';
 import { FinalStateDetector } from './attempts/finalStateDetector';
 import { removeUnstartedUpload } from './attempts/removeUnstartedUpload';
 import { removeUpload, type Cleanup } from './attempts/removeUpload';
@@ -94,8 +90,6 @@ export class StreamRestorer {
   private readonly querySignal: AbortSignal;
   private readonly cleanupSignal: AbortSignal;
   private readonly finisher: RestoreFinisher;
-  /** Each conversion needs a thread of its own, and a run can upload dozens of small streams concurrently. */
-  private readonly conversions = new Semaphore(1);
   /** Undefined after a deletion, which is rolled back after an outage, so that the publishers wait no longer. */
   private readonly reconnection: Reconnection | undefined;
   private readonly checkedRetry: typeof retryRequest;
@@ -129,23 +123,10 @@ export class StreamRestorer {
     const { upload } = planned;
     if (upload === undefined) return createNotRestoredResult(planned);
     const followsDeletion = this.request.followsDeletion === true;
-    const attempts = new UploadAttempts(this.api, { ...planned, upload }, followsDeletion, () => this.convert(upload));
-    try {
-      const result = await this.attempt(await attempts.chooseFirst(this.disk.hasStalled), attempts, permits);
-      if (result.outcome === 'restored') await awaitFollowerStep('reconnect', planned, permits.slot, this.ctx);
-      return result;
-    } finally {
-      await attempts.dispose();
-    }
-  }
-
-  /** Writes a V1 copy. Its bytes do not count as progress, which would otherwise start again with the upload. */
-  private async convert(upload: PlannedUpload): Promise<RewrittenArchive | undefined> {
-    const { ctx } = this;
-    const progress = { stream: upload.config.name, bytes: 0, total: upload.summary.archiveBytes };
-    reportProgress(ctx, this.meter.report({ ...progress, phase: 'verify', archiveBytes: 0, chunks: 0 }));
-    const emit: Emit = (event) => void (event.kind !== 'progress' && ctx.emit(event));
-    return await this.conversions.run(() => convertUpload(this.plan, upload, { ...ctx, emit, sharedPool: this.pool }));
+    const attempts = new UploadAttempts(this.api, { ...planned, upload }, followsDeletion);
+    const result = await this.attempt(await attempts.chooseFirst(this.disk.hasStalled), attempts, permits);
+    if (result.outcome === 'restored') await awaitFollowerStep('reconnect', planned, permits.slot, this.ctx);
+    return result;
   }
 
   /** Prepares the followers for each attempt, because they may have read from the previous one. */
@@ -198,13 +179,14 @@ export class StreamRestorer {
       await temporary.abandon({ keepsRecord: false });
       return createFailedResult(planned, ownership);
     }
-    const reply = await this.awaitSuccess(planned, uploadResult);
+    const sent = uploadResult.converted ? withContent(planned, uploadResult.converted) : planned;
+    const reply = await this.awaitSuccess(sent, uploadResult);
     if ('error' in reply)
       return await this.handleFailure(planned, { ...reply, hasReturned }, temporary, attempts, permits);
     await permits.lock.release();
     // A standalone server has no timers to wait for, and the next transfer would only delay the opening of a live stream.
     if (this.api.clustered || !planned.exists) permits.slot?.release({ hasArrived: true });
-    const result = await this.finisher.finish(planned, upload, { ...reply, limits }, temporary);
+    const result = await this.finisher.finish(sent, sent.upload, { ...reply, limits }, temporary);
     const shouldRepeat = !this.ctx.signal.aborted && attempts.shouldRepeat(planned, result);
     if (shouldRepeat && (await removeUpload(this.api, upload, this.cleanupOf(name)).catch(() => false))) {
       const text = `The cluster deleted the consumers of stream ${name} during its upload. Uploading it again.`;
@@ -354,7 +336,8 @@ export class StreamRestorer {
       dropsSubjectFiles: rules.trustsSubjectFiles && (summary.spread?.abovePerSubject?.messages ?? 0) > 0,
     };
     const renamed = format === 'v1' && source.name !== stream ? { renamed: true as const } : {};
-    const archive = { archivePath, format, sha256, identity, archiveBytes, changes, ...renamed };
+    const conversion = upload.conversion?.task;
+    const archive = { archivePath, format, sha256, identity, archiveBytes, changes, conversion, ...renamed };
     const isExclusive = this.api.requiresExclusiveRestore;
     const description = `The restore of stream ${stream}`;
     let serverId: string | undefined;

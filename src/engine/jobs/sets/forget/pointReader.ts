@@ -62,7 +62,7 @@ export class PointReader {
     const backup = openBackup(point.set.directory, manifests);
     const read = async () => (await backup.fetch([stream], ctx)).copyOf(stream.archivePath)!;
     const { combined, erased } = await backup.read(read, ctx.signal).finally(() => backup.close());
-    const stored = encodeArchiveSample(stream.config ?? {}, combined!.state, combined!.summary);
+    const stored = encodeArchiveSample(stream.config ?? {}, combined!.state, combined!.verified.summary);
     return { erased: erased!, sample: decodeSample({ ...stored, created: point.sample.created }) };
   }
 }

@@ -20,7 +20,7 @@ export function describeUploadLoss(upload: PlannedUpload, now = Date.now()): str
     const remedy =
       config.storage === 'memory'
         ? 'restore the stream with storage "file"'
-        : 'make room for a V1 copy in the temporary folder and on the server, and restore the stream again';
+        : 'make room for a V1 archive on the server, and restore the stream again';
     return (
       `${config.name} loses up to ${countOf(summary.expiring ?? 0, 'message')} whose Nats-TTL has passed by the time of the upload, because the server ` +
       `drops them from a V2 archive even without allow_msg_ttl. To keep them, ${remedy}.`

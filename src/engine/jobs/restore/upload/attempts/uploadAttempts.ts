@@ -8,12 +8,18 @@ import type { RestoreTaskFailure } from '../../../../transfer/threads/transferTa
 import { isFailedDial, maxOutageRetries } from '../../../server/outages';
 import { mayIgnoreTtls } from '../../checks/limitRemovals';
 import { reservedBytesOf, type UploadVariant } from '../../checks/listUploadVariants';
-import { hasEquivalentV1, raiseEndDuringUpload, withCopy, type UploadedStream } from '../../plan/copyUpload';
+import {
+  hasEquivalentV1,
+  isFasterAsV1,
+  raiseEndDuringUpload,
+  withConversion,
+  withCopy,
+  type UploadedStream,
+} from '../../plan/copyUpload';
 import { describeConversion, mayDropByTtl } from '../../plan/effects/describeUploadLoss';
 import { describeForgottenMessageIds, isConvertedForMessageIds } from '../../plan/messageIds';
 import { listDurableConsumers, type PlannedStream } from '../../plan/restorePlan';
 import { SpaceProbe } from '../../plan/space/spaceProbe';
-import type { RewrittenArchive } from '../../rewrite/rewriteArchive';
 
 /** Maximum number of times that an upload is repeated because a client's consumer made it fail. */
 const maxConsumerRetries = 2;
@@ -28,9 +34,14 @@ export interface Retry {
   isAnnounced?: boolean;
 }
 
-/** Chooses the archive format and the `max_bytes` for each upload of one stream. Call {@link dispose} after the last one. */
+/**
+ * Chooses the archive format and the `max_bytes` for each upload of one stream.
+ *
+ * A V2 upload has two faults that a V1 upload lacks. With `sync_interval: always`, the server flushes each message, and aborts
+ * once a chunk has waited for 5 seconds. And 30 seconds after its start, a clustered server deletes the consumers of an upload
+ * that is still running (`checkForOrphans`).
+ */
 export class UploadAttempts {
-  private copy: RewrittenArchive | undefined;
   private hasStalled = false;
   private hasLostConsumers = false;
   private consumerFailures = 0;
@@ -43,12 +54,11 @@ export class UploadAttempts {
     private readonly api: JetStreamApi,
     private readonly planned: UploadedStream,
     private readonly followsDeletion: boolean,
-    private readonly convert: () => Promise<RewrittenArchive | undefined>,
   ) {}
 
   /**
-   * Prefers V1 if V2 would lose messages or their IDs, or if a failure would be costly. Otherwise, a missing stream on a standalone server starts
-   * as V2, which needs no copy, and which keeps the files of a stream that the server skipped at its start.
+   * Prefers V1 if V2 would lose messages or their IDs, if a failure would be costly, or if V1 is faster. Otherwise, a stream starts
+   * as V2, which keeps the files of a stream that a standalone server skipped at its start.
    *
    * @param isDiskSlow Whether another upload of the run has stalled.
    */
@@ -65,8 +75,9 @@ export class UploadAttempts {
       this.followsDeletion ||
       isConvertedForMessageIds(planned) ||
       (api.clustered && canTryInCluster && listDurableConsumers(upload).length > 0);
-    // A copy would get the temporary retention that this user cannot set back.
-    if (!isAtRisk || upload.conditions?.isUpdateDenied || !hasEquivalentV1(planned)) return planned;
+    const isFaster = isFasterAsV1(planned) && (api.clustered ? canTryInCluster : upload.conditions?.hasNoStoredFiles);
+    // V1 would get the temporary retention that this user cannot set back.
+    if (!(isAtRisk || isFaster) || upload.conditions?.isUpdateDenied || !hasEquivalentV1(planned)) return planned;
     return (await this.convertIfFitting(v1Variants.slice(0, 1))) ?? planned;
   }
 
@@ -82,10 +93,7 @@ export class UploadAttempts {
       this.hasStalled = true;
       return retryInSmallBlocks(failed);
     }
-    if (this.isConverted(failed)) {
-      await this.dispose();
-      return mayDependOnArchive(failure) ? this.retryAsV2() : undefined;
-    }
+    if (this.isConverted(failed)) return mayDependOnFormat(failed, failure) ? this.retryAsV2() : undefined;
     if (this.hasStalled || summary.format !== 'v2' || !isStalledRestore(failure.error)) return undefined;
     this.hasStalled = true;
     const converted = await this.convertIfFitting(this.planned.v1Variants ?? []);
@@ -135,10 +143,6 @@ export class UploadAttempts {
     ];
   }
 
-  async dispose(): Promise<void> {
-    await this.copy?.remove();
-  }
-
   private isConverted({ upload }: UploadedStream): boolean {
     return upload.summary.format !== this.planned.upload.summary.format;
   }
@@ -157,9 +161,7 @@ export class UploadAttempts {
     const variants = await this.skipOversized(candidates);
     if (variants.length === 0) return undefined;
     const prepared = preparedV1 && raiseEndDuringUpload(withCopy(planned, preparedV1), summary.lastSeq);
-    if (prepared !== undefined) return { ...prepared, variants };
-    this.copy = await this.convert();
-    return this.copy && { ...withCopy(planned, this.copy), variants };
+    return { ...(prepared ?? withConversion(planned)), variants };
   }
 
   /** Tests a standalone server's space. A cluster has no dry run, so there only the upload shows whether a variant fits. */
@@ -190,8 +192,12 @@ function retryInSmallBlocks(planned: UploadedStream): Retry {
 }
 
 /** Returns false for the failures that any archive would meet, such as a taken name or a lost connection. */
-function mayDependOnArchive({ error, step }: RestoreTaskFailure): boolean {
+function mayDependOnFormat({ upload }: UploadedStream, { error, step }: RestoreTaskFailure): boolean {
   const { code, serverCode } = error;
-  if (code !== 'serverError') return code === 'fileAccess' || code.startsWith('archive');
+  // A conversion reads the same file as a V2 upload, and a copy is a file of its own.
+  if (code !== 'serverError')
+    return upload.conversion
+      ? ['internal', 'limitExceeded', 'outOfResources'].includes(code)
+      : code === 'fileAccess' || code.startsWith('archive');
   return isOutOfSpace(serverCode) || isTooLargeToPlace(error) || (step !== 'asked' && !isAccountLimit(serverCode));
 }
