@@ -25,6 +25,7 @@ import { readCpuSeconds } from './processor.mjs';
  * server that has none.
  * @property {(url: string, folder: string, streams: string[]) => Promise<Cost>} replace Restores the streams in place of the existing ones.
  * @property {(url: string, folder: string, ...flags: string[]) => Promise<Cost>} [repair]
+ * @property {(folder: string, bucket: string, key: string) => Promise<Cost>} [history]
  * @property {(folder: string, serverProgram: string) => Promise<Cost>} [drill]
  */
 
@@ -39,7 +40,7 @@ export async function createToolImplementation(parallel) {
   const start = () => measureProcess(process.execPath, [tool, '--help']);
   const { memory: idleMemory = NaN } = await start();
   const run = async (/** @type {string} */ command, /** @type {string} */ folder, /** @type {string[]} */ ...flags) => {
-    const transfers = flags.includes('--key') ? [] : ['--parallel', String(parallel)];
+    const transfers = flags.includes('--key') || command === 'get' ? [] : ['--parallel', String(parallel)];
     const common = ['--no-context', '--name', 'bench', ...transfers, '--directory', folder];
     const { memory, ...cost } = await measureProcess(process.execPath, [tool, command, ...common, ...flags]);
     return { ...cost, memory: memory === undefined ? undefined : memory - idleMemory };
@@ -62,6 +63,7 @@ export async function createToolImplementation(parallel) {
         ...streams.map((name) => `--confirm=${name}`),
       ),
     repair: (url, folder, ...flags) => run('repair', folder, '--server', url, '--yes', ...flags),
+    history: (folder, bucket, key) => run('get', folder, 'latest', bucket, key, '--history'),
     drill: (folder, serverProgram) => run('drill', folder, '--server-binary', serverProgram),
   };
 }

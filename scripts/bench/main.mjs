@@ -13,11 +13,19 @@ import { createNatsCliImplementation, createToolImplementation } from './impleme
 import { benchInVscode } from './inVscode.mjs';
 import { startRelay } from './link.mjs';
 import { benchLongHistory } from './longHistory.mjs';
+import { benchManyAccounts } from './manyAccounts.mjs';
 import { measureMessageExport } from './messages.mjs';
 import { parseBenchOptions } from './options.mjs';
 import { compareOutages } from './outages.mjs';
 import { readCpuSeconds } from './processor.mjs';
-import { measureConsumerRestores, measureDrills, measureKeyRestores, measureObjectRestores } from './parts.mjs';
+import {
+  measureConsumerRestores,
+  measureDrills,
+  measureKeyHistory,
+  measureKeyRestores,
+  measureMissingKeyRestores,
+  measureObjectRestores,
+} from './parts.mjs';
 import { benchRemoteChain } from './remoteChain.mjs';
 import { compareRepairs, measureKeyWrites } from './repairs.mjs';
 import { benchSalvage } from './salvage.mjs';
@@ -35,6 +43,7 @@ try {
       if (workload.uploads) measurements.push(...(await benchEncryptedUpload(workload, version, options.runs)));
       else if (workload.history) measurements.push(...(await benchLongHistory(workload, version, options.runs)));
       else if (workload.hasRemoteChain) measurements.push(...(await benchRemoteChain(workload, version, options.runs)));
+      else if (workload.accounts) measurements.push(...(await benchManyAccounts(workload, version, options.runs)));
       else if (workload.salvages) measurements.push(...(await benchSalvage(workload, version, options.runs)));
       else await benchWorkload(workload, version, options);
     }
@@ -107,6 +116,8 @@ async function benchWorkload(workload, version, { runs, parallel }) {
     else if (workload.operations) await compareAccountRestores(comparison, workload.operations);
     else if (workload.exportsMessages) await measureMessageExport(comparison);
     else if (workload.part === 'keys') await measureKeyRestores(comparison);
+    else if (workload.part === 'missing keys') await measureMissingKeyRestores(comparison);
+    else if (workload.revisions) await measureKeyHistory(comparison);
     else if (workload.part === 'objects') await measureObjectRestores(comparison);
     else if (workload.part === 'consumers') await measureConsumerRestores(comparison);
     else if (workload.drills) await measureDrills(comparison, program);

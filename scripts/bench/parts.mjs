@@ -28,6 +28,47 @@ export async function measureKeyRestores(comparison) {
 }
 
 /**
+ * Times the return of all keys into a purged bucket.
+ * @param {Comparison} comparison
+ */
+export async function measureMissingKeyRestores(comparison) {
+  const { workload, runs, nc, url, folder, tool, measure } = comparison;
+  const jsm = await nc.jetstreamManager({ timeout: 60_000 });
+  const [stream = ''] = listNames(workload);
+  await tool.backup(url, join(folder, tool.name));
+  for (let run = 1; run <= runs; run++) {
+    startRun(comparison, run);
+    await jsm.streams.purge(stream);
+    await measure('restore --key', tool, () =>
+      tool.restore(url, join(folder, tool.name), '--stream', stream, '--key', '*'),
+    );
+    if ((await jsm.streams.info(stream)).state.messages !== workload.messages)
+      throw new Error('not every key returned');
+  }
+}
+
+/**
+ * Times the history of a key that has another revision in each increment.
+ * @param {Comparison} comparison
+ */
+export async function measureKeyHistory(comparison) {
+  const { workload, runs, nc, url, folder, tool, measure } = comparison;
+  const [stream = ''] = listNames(workload);
+  for (let count = 0; count <= (workload.revisions ?? 0); count++) {
+    await appendMessages(nc, { ...workload, messages: 2 });
+    await tool.backup(url, join(folder, tool.name), '--incremental');
+  }
+  for (let run = 1; run <= runs; run++) {
+    startRun(comparison, run);
+    await measure(
+      'get --history',
+      tool,
+      async () => (await tool.history?.(join(folder, tool.name), stream, 'key-1')) ?? unsupported(),
+    );
+  }
+}
+
+/**
  * Times the return of overwritten objects, and the repair of their recreated bucket.
  * @param {Comparison} comparison
  */

@@ -24,7 +24,9 @@
  * @property {number} [growth] If set, time increments. Before each, the streams grow by this fraction of their size.
  * @property {'replace' | 'merge'} [existing] If set, time the outage of a publisher during a restore in this mode.
  * @property {'streams' | 'keys'} [repairs] If set, time the repair of recreated streams, or of a bucket's lost keys.
- * @property {'keys' | 'objects' | 'consumers'} [part] If set, time the return of these parts of a stream. An object takes the place of a message.
+ * @property {'keys' | 'missing keys' | 'objects' | 'consumers'} [part] If set, time the return of these parts of a stream. An object takes the place of a message.
+ * @property {number} [revisions] If set, time the history of a key over this many increments.
+ * @property {number} [accounts] If set, time the backup and the drill of this many accounts, each with these streams.
  * @property {boolean} [drills] Whether to time only a drill.
  * @property {boolean} [uploads] Whether to time only an encrypted backup to object storage.
  * @property {'folder' | 'bucket'} [history] If set, time the commands on a location of this kind with 1,000 sets.
@@ -479,6 +481,45 @@ export const workloads = [
     cluster: false,
     inQuick: false,
     part: 'keys',
+  },
+  {
+    id: 'missing-keys',
+    title: '1,000,000 missing keys that are written back into their bucket, loopback',
+    streams: 1,
+    messages: 1_000_000,
+    messageSize: 45,
+    isBucket: true,
+    part: 'missing keys',
+    onlyByName: true,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+  },
+  {
+    id: 'key-history',
+    title: 'the history of one of 2,000 keys over 300 increments',
+    streams: 1,
+    messages: 2000,
+    messageSize: 45,
+    isBucket: true,
+    revisions: 300,
+    onlyByName: true,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+  },
+  {
+    id: 'accounts',
+    title: '200 accounts with 3 streams of 20 messages, loopback',
+    streams: 3,
+    messages: 20,
+    messageSize: 256,
+    consumers: 1,
+    accounts: 200,
+    onlyByName: true,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
   },
   {
     id: 'objects-far',
