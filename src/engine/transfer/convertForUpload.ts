@@ -58,17 +58,15 @@ export async function convertForUpload(
   async function* convert(): AsyncGenerator<Uint8Array, void> {
     const sinkOptions = { path: archivePath, stream, sent };
     const verifier = await startVerifyingSink(sinkOptions, needsVerifyingThread(inputBytes) ? workerFile : undefined);
-    async function* writeAndVerify(): AsyncGenerator<void, void> {
-      const state = yield* writeArchiveV1InSteps({ ...content, consumers }, (bytes) => {
-        verifier.write(bytes);
-        output.add(bytes);
-      });
+    const write = (bytes: Uint8Array) => {
+      verifier.write(bytes);
+      output.add(bytes);
+    };
+    try {
+      const state = yield* writeArchiveV1InSteps({ ...content, consumers }, write, () => output.fullChunks.splice(0));
       const summary = removeNullFields((await verifier.end()).summary);
       check(summary);
       converted = { summary, state };
-    }
-    try {
-      for await (const _ of writeAndVerify()) yield* output.fullChunks.splice(0);
     } finally {
       await verifier.dispose();
     }

@@ -19,23 +19,21 @@ import { ContentTally, type LastMessage, type StreamContent, type WriteBytes } f
  * @throws BackupError `limitExceeded` if a file store cannot hold a message.
  */
 export async function writeArchiveV1(content: StreamContent, write: WriteBytes): Promise<JsonObject> {
-  const steps = writeArchiveV1InSteps(content, write);
-  for (;;) {
-    const step = await steps.next();
-    if (step.done) return step.value;
-  }
+  const { value: state } = await writeArchiveV1InSteps<never>(content, write, () => []).next();
+  return state;
 }
 
-/** Works like {@link writeArchiveV1}, but pauses after each batch of messages until the next step is requested. */
-export async function* writeArchiveV1InSteps(
+/** Works like {@link writeArchiveV1}, but yields the items of `takeOutput` after each batch of messages, and continues only on request. */
+export async function* writeArchiveV1InSteps<T>(
   content: StreamContent,
   write: WriteBytes,
-): AsyncGenerator<void, JsonObject> {
+  takeOutput: () => T[],
+): AsyncGenerator<T, JsonObject> {
   const { config, created: streamCreated = new Date().toISOString() } = content;
   const tar = new CompressedTarWriter(write);
   tar.writeMeta('', { Created: streamCreated, ...config, storage: 'file' }, hashKeys.stream(config.name));
   const tally = new ContentTally(content, 'file');
-  yield* writeMessages(content, tally, tar);
+  yield* writeMessages(content, tally, tar, takeOutput);
   for (const consumer of tally.buildConsumers())
     tar.writeConsumer(config.name, { created: streamCreated, ...consumer });
   tar.end();
@@ -43,18 +41,19 @@ export async function* writeArchiveV1InSteps(
 }
 
 /** Writes the messages as blocks. Copying a reusable block saves the time to read, hash and compress its messages. */
-async function* writeMessages(
+async function* writeMessages<T>(
   content: StreamContent,
   tally: ContentTally,
   tar: CompressedTarWriter,
-): AsyncGenerator<void, void> {
+  takeOutput: () => T[],
+): AsyncGenerator<T, void> {
   const blocks = new BlockWriter(content.config.name, (path, bytes) => tar.writeFile(path, bytes));
   let nextSeq = 0n;
-  async function* writeUpTo(lastSeq: bigint): AsyncGenerator<void, void> {
+  async function* writeUpTo(lastSeq: bigint): AsyncGenerator<T, void> {
     for await (const batch of content.messages({ firstSeq: nextSeq, lastSeq })) {
       tally.add(batch);
       for (const message of batch) blocks.add(message);
-      yield;
+      yield* takeOutput();
     }
     nextSeq = lastSeq + 1n;
   }
