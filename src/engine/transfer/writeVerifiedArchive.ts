@@ -87,5 +87,5 @@ export async function writeVerifiedArchive(
     withWriteErrors(path, () => closeSync(file)),
   );
   const verified = { summary: removeNullFields(summary), identity: await readFileIdentity(path) };
-  return { copy: { ...verified, sha256, convertible: content && { ...verified, ...content } }, state };
+  return { copy: { ...verified, sha256, ...(content && { convertible: { ...verified, ...content } }) }, state };
 }

@@ -5,6 +5,7 @@ import { assertWritable } from '../../nats/connection/readOnly';
 import type { EntryRestoreResult, PlannedEntry, RestoredEntry } from '../../results/bucketResults';
 import { packPlan, unpackPlan, unpackResult } from '../../transfer/entries/restore/packedEntries';
 import { readBucketInfo } from '../../transfer/entries/serverBucket';
+import type { PackedPlan } from '../../transfer/threads/bucketTasks';
 import { WorkerAbandonedError } from '../../transfer/threads/workerPool';
 import { selectIndexes } from '../../util/lazyList';
 import { assertStaysEncrypted } from '../run/assertStaysEncrypted';
@@ -13,6 +14,9 @@ import { withApi } from '../server/withApi';
 import type { EntryRestoreOptions, EntryRestoreRequest, LazyEntryRestorePlan, LiveBucket } from './bucketRequests';
 import { findBucketArchive, serverOf, taskBaseOf, type BucketRun } from './bucketRun';
 import { overwrittenFolderOf } from './readEntryHistory';
+
+/** The packed form behind each list of planned entries. Packing a million keys again would take another 100 MB. */
+const packedForms = new WeakMap<LazyEntryRestorePlan['entries'], { names: string[]; plan: PackedPlan }>();
 
 /** Plans the restore of keys or objects. See `BucketClient.planRestore`. */
 export async function planEntryRestore(request: EntryRestoreRequest, run: BucketRun): Promise<LazyEntryRestorePlan> {
@@ -23,7 +27,9 @@ export async function planEntryRestore(request: EntryRestoreRequest, run: Bucket
   const server = await identifyBucketServer(request, run.signal);
   const task = { ...taskBaseOf(bucket), ...archive, server: serverOf(request), entries };
   const { plan, warnings } = await run.runTask({ kind: 'planEntries', ...task });
-  return { request, server, entries: unpackPlan(plan, names), warnings };
+  const planned = unpackPlan(plan, names);
+  packedForms.set(planned, { names, plan });
+  return { request, server, entries: planned, warnings };
 }
 
 /** Runs a plan. See `BucketClient.restore`. */
@@ -47,7 +53,10 @@ export async function runEntryRestore(
   await withApi({ settings, server }, signal, () => Promise.resolve());
   const created = server.created.get(base.stream) ?? '';
   const overwrittenFolder = overwrittenFolderOf(safetyFolder, settings.context);
-  const packed = { names: Array.from(entries, ({ name }) => name), plan: packPlan(entries) };
+  const packed = packedForms.get(entries) ?? {
+    names: Array.from(entries, ({ name }) => name),
+    plan: packPlan(entries),
+  };
   const task = { ...base, ...archive, server: serverOf(request), created, ...packed, overwrittenFolder };
   const result = await runTask({ kind: 'restoreEntries', ...task }).then(
     ({ results, ...rest }) => ({
