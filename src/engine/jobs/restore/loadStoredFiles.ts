@@ -16,8 +16,9 @@ import { createLoadedStreamError } from '../server/loadedStreams';
 import { isOutage } from '../server/outages';
 import { ServerLock } from '../server/serverLock';
 import { continueAfterOutage, withApi } from '../server/withApi';
+import { withConditions } from './plan/chooseUploadMethod';
 import { findSourcesReadingOrigin } from './plan/effects/restoredReaders';
-import { describeBackup, maxConcurrentLoads, withoutStoredFiles, withOverwriteWarning } from './plan/planStoredFiles';
+import { describeBackup, maxConcurrentLoads, withOverwriteWarning } from './plan/planStoredFiles';
 import { rejectPlannedStream, type PlannedStream, type PlannedUpload, type RestorePlan } from './plan/restorePlan';
 import type { ReplaceRequest } from './replace/replaceStream';
 import { buildLoadObservations } from './replace/restoreObservations';
@@ -112,7 +113,7 @@ async function loadStream(
   if (isEmptyLoad(loaded)) {
     await api.deleteStream(name);
     await withdrawStarts((follower) => hasForgottenPosition(api, follower, upload));
-    return withoutStoredFiles(planned);
+    return { ...planned, upload: withConditions(upload, { hasNoStoredFiles: true }) };
   }
   const { shortfall } = await setStarts(loaded.state.lastSeq);
   for (const text of shortfall.nextSteps) emit({ kind: 'message', level: 'warning', text });

@@ -12,7 +12,6 @@ import type { PlanNote } from '../../run/planNotes';
 import { orFalseWithoutReply } from '../../safety/swapObstacles';
 import { identifyDeployment } from '../../server/knownServer';
 import { createLoadedStreamError, type LoadedStreamBackup } from '../../server/loadedStreams';
-import { withConditions } from './chooseUploadMethod';
 import { isFasterAsV1 } from './copyUpload';
 import { acceptsStart } from './effects/planFollowers';
 import type { RestoreTarget } from './readTarget';
@@ -41,9 +40,7 @@ export async function planStoredFiles(
   }: RestoreRequest & { manifest: Manifest | undefined },
 ): Promise<PlannedStream[]> {
   // A cluster keeps the assignment of a skipped stream, so that stream is never missing.
-  if (api.clustered || followsDeletion || isTrial) return streams;
-  // The server of a drill is new.
-  if (isDrill) return streams.map(withoutStoredFiles);
+  if (api.clustered || followsDeletion || isTrial || isDrill) return streams;
   const server = {
     deployment: identifyDeployment(api),
     isHandledLocally: api.isHandledLocally,
@@ -69,12 +66,6 @@ export async function planStoredFiles(
     if (obstacle) return isNeeded ? withOverwriteWarning(planned, obstacle) : planned;
     return { ...planned, fileTest: isNeeded ? ('needed' as const) : ('optional' as const), loadFollowers };
   });
-}
-
-/** Returns a stream of which the server is known to have no files, so that its upload may be converted. */
-export function withoutStoredFiles(planned: PlannedStream): PlannedStream {
-  const { upload } = planned;
-  return upload ? { ...planned, upload: withConditions(upload, { hasNoStoredFiles: true }) } : planned;
 }
 
 /** @param obstacle The reason why the files cannot be loaded, as a clause that continues "because". */
