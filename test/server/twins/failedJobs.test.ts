@@ -71,11 +71,21 @@ describe(`the failed jobs of a work queue on a cluster of nats-server ${newestVe
       await site.assertKept();
     });
 
-  it('are reported as lost if the archive cannot be copied', async () => {
-    await site.create({});
+  async function loseWithoutTemporaryFolder(config: Partial<StreamConfig>): Promise<void> {
+    await site.create(config);
     await site.tool.run(0, 'backup', ...site.target());
     await deleteStream(site.url(), 'ORDERS');
     site.tool.env['TMPDIR'] = site.tool.folder('missing');
+  }
+
+  it('are kept by the conversion if the archive cannot be copied', async () => {
+    await loseWithoutTemporaryFolder({});
+    await site.run(0, 'restore');
+    await site.assertKept();
+  });
+
+  it('are reported as lost if the archive can be neither copied nor converted', async () => {
+    await loseWithoutTemporaryFolder({ compression: StoreCompression.S2 });
 
     const { out } = await site.run(3, 'restore');
 
