@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { useBuckets } from '../../support/engine/useBuckets';
 import { toolFile, useTool } from '../../support/engine/useTool';
@@ -26,7 +26,7 @@ eachServer('the get command', (server) => {
       await run(2, ...get, 'a', ...flags);
   });
 
-  it('lists each revision of a chain with the restore points that have it', async () => {
+  it('lists each revision of a chain with the restore points that have it, and records a damaged increment', async () => {
     const bucket = await create('kv', '--history=2');
     await nats('kv', 'put', bucket.name, 'large', randomBytes(10_000).toString('hex'));
     const location = ['--name', 'chain', '--directory', folder('chain')];
@@ -49,6 +49,12 @@ eachServer('the get command', (server) => {
         ['4', '3', '2'],
       ],
     );
+
+    const damaged = join(sets[1]!, 'data', `KV_${bucket.name}`, 'increment.arc.s2');
+    writeFileSync(damaged, readFileSync(damaged).reverse());
+    const { out, log } = await run(3, 'get', 'latest', bucket.name, 'a', '--history', ...location);
+    assert.ok((out + log).includes(damaged), out + log);
+    assert.equal((await run(0, 'list', ...location)).out.match(/damaged/g)?.length, 2);
   });
 
   it('writes a binary object to standard output or a file', async () => {

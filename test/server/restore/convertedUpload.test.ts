@@ -22,7 +22,7 @@ import { startNatsServer, type NatsServer } from '../../support/servers/natsServ
 import { startRelay, type Relay, type RelayOptions } from '../../support/servers/network/relay';
 import { streamFolderOf } from '../../support/servers/streamFolderOf';
 import { newestVersion as version } from '../../support/servers/tools';
-import { consume } from '../../support/streams/consumerClients';
+import { consume, createConsumer } from '../../support/streams/consumerClients';
 import { deleteStream, readStream, withClient } from '../../support/streams/sampleStreams';
 
 describe(`the restore of a large V2 archive on nats-server ${version}`, () => {
@@ -138,6 +138,26 @@ describe(`the restore of a large V2 archive on nats-server ${version}`, () => {
     await start();
     await createOrders();
     setKeys([testKey], [testKey]);
+    await assertRestoredAs('v2', await backUp());
+  });
+
+  it('stays V2 if a consumer starts after the last message', async () => {
+    await start();
+    await createOrders();
+    await createConsumer(url, 'ORDERS', 'later', { deliver_policy: 'by_start_sequence', opt_start_seq: 5000 });
+    await assertRestoredAs('v2', await backUp());
+  });
+
+  it('stays V2 if the server would write markers for expired messages', async () => {
+    await start();
+    await withClient(url, async (nc, jsm) => {
+      const config = { name: 'ORDERS', subjects: ['orders.>'], allow_msg_ttl: true, subject_delete_marker_ttl: 60e9 };
+      await jsm.streams.add(config);
+      const ttl = headers();
+      ttl.set('Nats-TTL', '1h');
+      await nc.jetstream().publish('orders.brief', 'x', { headers: ttl });
+    });
+    await publish(80);
     await assertRestoredAs('v2', await backUp());
   });
 

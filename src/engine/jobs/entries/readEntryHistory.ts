@@ -6,17 +6,18 @@ import { ManifestCache } from '../../backupSet/manifest/manifestCache';
 import { readBackupJson } from '../../backupSet/read/backupJson';
 import type { SourceStream } from '../../backupSet/read/source';
 import { CatalogReader } from '../../catalog/catalogReader';
+import { VerificationLog } from '../../catalog/logs/verificationLog';
 import type { ContextBackups } from '../../catalog/readLocation';
 import { isDataRestorePoint } from '../../catalog/restorePoint';
 import { ifExists } from '../../disk/readJson';
-import { isCancelled, toPlainError } from '../../errors';
+import { isCancelled, toBackupError, toPlainError } from '../../errors';
 import type { BackedUpRevision, BucketEntry, EntryHistory } from '../../results/bucketResults';
 import { traitsOf } from '../../storage/address';
 import { isStorageFailure } from '../../storage/storage';
 import { streamNameOf } from '../../util/bucketNames';
 import { containsRange } from '../../util/sequenceRanges';
 import { buildVerifyTask } from '../sets/verify/archiveStatistics';
-import { listNeededLinks } from '../source/combineChain';
+import { listNeededLinks, recordLinkFailure } from '../source/combineChain';
 import { openBackup, type OpenedBackup } from '../source/openBackup';
 import type { EntryHistoryRequest } from './bucketRequests';
 import { fetchBucketArchive, findBucketStream, taskBaseOf, type BucketRun } from './bucketRun';
@@ -58,12 +59,18 @@ export async function readEntryHistory(
     });
   /** The revisions in each archive of a chain, which its restore points share, by path. */
   const revisionsByLink = new Map<string, readonly BucketEntry[]>();
+  const verifications = new VerificationLog();
   const listInChain = async (backup: OpenedBackup, increment: SourceStream) => {
     const listed: BucketEntry[] = [];
-    for (const { archivePath, archiveBytes, sha256, ranges } of listNeededLinks(increment)) {
-      const link = { ...increment, archivePath, archiveBytes, sha256, isIncrement: false };
-      delete link.ancestors;
-      const inLink = revisionsByLink.get(archivePath) ?? (await listInArchive(backup, link, []));
+    for (const link of listNeededLinks(increment)) {
+      const { archivePath, archiveBytes, sha256, ranges } = link;
+      const archive = { ...increment, archivePath, archiveBytes, sha256, isIncrement: false };
+      delete archive.ancestors;
+      const inLink =
+        revisionsByLink.get(archivePath) ??
+        (await listInArchive(backup, archive, []).catch(async (error: unknown) => {
+          throw await recordLinkFailure(link, toBackupError(backup.toSourceError(error)), verifications);
+        }));
       revisionsByLink.set(archivePath, inLink);
       listed.push(...inLink.filter(({ revision }) => containsRange(ranges, Number(revision))));
     }

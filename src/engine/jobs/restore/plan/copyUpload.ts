@@ -1,5 +1,6 @@
 import { encodeVarints } from '../../../archive/bytes/integers';
 import { lastMessageOf } from '../../../archive/write/streamContent';
+import { configuredStartSequence } from '../../../config/fields/consumerSettings';
 import { BackupError } from '../../../errors';
 import { toStreamState } from '../../../nats/api/replies';
 import type { ArchiveChanges } from '../../../transfer/threads/rewriteTask';
@@ -28,8 +29,12 @@ export function hasEquivalentV1({ upload, v1Variants }: UploadedStream): boolean
 
 /** Returns whether a V2 upload takes less time as V1, and ends the same. */
 export function isFasterAsV1(planned: UploadedStream): boolean {
-  const { convertible, conditions } = planned.upload;
-  return convertible !== undefined && !conditions?.isUpdateDenied && hasEquivalentV1(planned);
+  const { convertible, conditions, config, summary } = planned.upload;
+  // A server that loads files moves a consumer with a later start to the end, and writes a marker for each subject that has expired.
+  const hasLaterStart = summary.consumers.some((each) => configuredStartSequence(each.config) > summary.lastSeq + 1n);
+  const addsMarkers = summary.expiring !== undefined && Number(config['subject_delete_marker_ttl']) > 0;
+  if (convertible === undefined || conditions?.isUpdateDenied || hasLaterStart || addsMarkers) return false;
+  return hasEquivalentV1(planned);
 }
 
 /** Returns the changes that turn a V2 upload into V1. Without `keptCreated`, they give the stream a new identity, as V2 does. */
