@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { StorageType } from 'nats';
+import { StorageType, StoreCompression } from 'nats';
 import { eventually } from '../eventually';
 import { withClient } from './sampleStreams';
 
@@ -12,6 +12,8 @@ export interface BigStreamOptions {
   credentials?: { user: string; pass: string };
   /** Whether every other message body is highly compressible. */
   mixed?: boolean;
+  /** Whether the stream is compressed, so that a restore does not convert its V2 archive. Only V2 leaves a partial stream. */
+  keepsFormat?: boolean;
   isInMemory?: boolean;
 }
 
@@ -27,6 +29,7 @@ export async function createBigStream(url: string, options: BigStreamOptions): P
       subjects: [`${name.toLowerCase()}.>`],
       storage: options.isInMemory ? StorageType.Memory : StorageType.File,
       num_replicas: replicas,
+      ...(options.keepsFormat && { compression: StoreCompression.S2 }),
     });
     const js = nc.jetstream();
     const count = Math.ceil((megabytes * 1024 * 1024) / messageSize);

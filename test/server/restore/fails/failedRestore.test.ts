@@ -22,7 +22,7 @@ import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { natsServerVersions } from '../../../support/servers/tools';
+import { hasArchiveV2, natsServerVersions } from '../../../support/servers/tools';
 
 const slowBytesPerSecond = 8 * 1024 * 1024;
 const megabytes = 16;
@@ -66,7 +66,12 @@ eachServerTiered(
     };
 
     before(async () => {
-      await createBigStream(server().url, { name: 'BIG', megabytes, credentials: admin });
+      await createBigStream(server().url, {
+        name: 'BIG',
+        megabytes,
+        credentials: admin,
+        keepsFormat: hasArchiveV2(version),
+      });
       originalBackupFolder = mkdtempSync(join(tmpdir(), 'jetstream-backup-original-'));
       await runBackup(backupRequest(settings(server().url), originalBackupFolder));
       await deleteBigStream();
