@@ -100,6 +100,8 @@ export interface CommandTarget {
    * focused row.
    */
   readonly selectedWith?: () => readonly CommandTarget[];
+  /** The row that has replaced this one. VS Code keeps passing the earlier row if both look the same. */
+  readonly latest?: CommandTarget;
   /** Cancels the operation that the row represents. */
   readonly cancel?: () => void;
   /** The stream whose file an export opens afterward. */

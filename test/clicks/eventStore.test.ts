@@ -25,7 +25,7 @@ describe('An event store in the workbench', () => {
     await vscode.screenshot('event-store-review');
 
     await vscode.runCommand('NATS JetStream: Roll Back Stream…');
-    await vscode.pickQuickPick('ORDERS');
+    await vscode.waitForInputPrompt(/Drop all messages after/);
     await vscode.typeInput('25');
     await vscode.waitForDialog(/error 10071/);
     await vscode.screenshot('event-store-rollback');

@@ -89,12 +89,10 @@ describe('Restore Consumer', () => {
     assert.equal(await next(), 1);
   });
 
-  it('offers a missing consumer on its stream, and a start sequence with its warning', async () => {
+  it('restores the only missing consumer of a stream, and offers a start sequence with its warning', async () => {
     await backUpBilling({}, { deliver_policy: 'new' });
     await deleteConsumer(server.url, stream, 'billing');
     const command = prompts.run('restoreConsumers', { context, stream });
-    assert.match((await prompts.readQuickPickItems(/Which consumer/))[0]?.description ?? '', /^missing/);
-    await prompts.pick('billing');
     await prompts.pick('Sequence 41');
     await prompts.answerDialog(/deliver policy new.* will then fail/, 'Use a Start Sequence');
     await prompts.notification(/^billing continues at sequence 41/);

@@ -3,7 +3,7 @@ import { mock } from 'node:test';
 import { InfoRow } from '../../src/extension/views/noteRows';
 import { RowTree } from '../../src/extension/views/rowTree';
 
-describe('a change of the root rows', () => {
+describe('the change of a branch', () => {
   let tree: RowTree;
   let announcements: number;
   beforeEach(() => {
@@ -23,16 +23,20 @@ describe('a change of the root rows', () => {
     }
   }
 
-  it('is announced again until VS Code requests the rows', () =>
-    withFakeClock((advance) => {
-      tree.isVisible = () => true;
-      tree.redraw();
-      advance();
-      assert.equal(announcements, 2);
-      void tree.getChildren();
-      advance();
-      assert.equal(announcements, 2);
-    }));
+  for (const row of [undefined, new InfoRow(undefined, 'parent')]) {
+    it(`is announced again until VS Code requests the ${row ? 'children' : 'root rows'}`, async () => {
+      await tree.getChildren(row);
+      withFakeClock((advance) => {
+        tree.redraw(row);
+        tree.isVisible = () => true;
+        advance();
+        assert.equal(announcements, 2);
+        void tree.getChildren(row);
+        advance();
+        assert.equal(announcements, 2);
+      });
+    });
+  }
 
   it('is announced once if the view is hidden', () =>
     withFakeClock((advance) => {

@@ -1,17 +1,19 @@
 import { commands, type Disposable } from 'vscode';
-import { toBackupError } from '../../engine';
+import { BackupError, toBackupError } from '../../engine';
 import type { JetStreamVerbs } from '../api';
 import { commandNames, commandSpecs, type CommandName, type CommandNameIn } from '../commandSpecs';
 import type { Services } from '../createServices';
 import { commandId, streamClickCommandId, type ApiCommandName, type RowCommandName } from '../ids';
 import { Disposables } from '../services/disposables';
 import { plaintextConsent } from '../services/storage/plaintextConsent';
+import { t } from '../ui/l10n';
 import type { Log } from '../ui/log';
 import type { Notifier } from '../ui/notify';
 import { withBackNavigation } from '../ui/questions/backNavigation';
+import { trackLostRow } from '../ui/questions/lostRow';
 import type { CommandTable, RowCommand } from './options/command';
 import { asRawOptions, readBooleanOption } from './options/readOptions';
-import { emptySelection, parseSelection, type Selection } from './options/selection';
+import { emptySelection, lostSelection, parseSelection, type Selection } from './options/selection';
 
 /** A command with its types erased. The command table has already checked them. */
 interface AnyCommand {
@@ -39,13 +41,14 @@ export function registerCommands(
     const spec = commandSpecs[name];
     const prompt = async (selection: Selection) => {
       if (spec.selection === 'required' && selection === emptySelection) return undefined;
+      if (spec.selection === 'required' && selection === lostSelection) throw createLostSelectionError();
       const { table, rows } = await load();
       return await (isApiCommand(name) ? table[name].prompt(selection) : rows[name](selection));
     };
     const handler = (...args: unknown[]) => {
       if (isApiCommand(name) && isOptionsObject(args[0])) return runWithOptions(name, load, args[0], ui.log);
-      // Parsing fails while the view is refreshing.
-      const run = () => prompt(spec.selection === 'ignored' ? emptySelection : parseSelection(args));
+      const selection = spec.selection === 'ignored' ? emptySelection : parseSelection(args);
+      const run = () => trackLostRow(selection === lostSelection, () => prompt(selection));
       return runInteractively(name, ui.notifier, run);
     };
     registrations.add(commands.registerCommand(commandId(name), handler));
@@ -58,6 +61,14 @@ export function registerCommands(
     ),
   );
   return registrations;
+}
+
+/** Returns the error of a command that has lost its row, and has no picker to replace it. */
+function createLostSelectionError(): BackupError {
+  const text = t(
+    'VS Code lost the selection because the view was refreshing, so nothing was changed. Select the items and try again.',
+  );
+  return new BackupError('changedMeanwhile', text);
 }
 
 function isApiCommand(name: CommandName): name is CommandNameIn<'api'> {

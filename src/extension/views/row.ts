@@ -5,6 +5,28 @@ import type { CommandTarget, EntryListTarget, EntryTarget } from '../ids';
 /** Time during which the user may still be reading a tooltip. Rendering the row again would close the tooltip. */
 const tooltipGraceMs = 10_000;
 
+/** The rows that VS Code has received for a parent row, or for the root of a view. */
+export interface Branch {
+  /** The rows, in order. Undefined until VS Code requests them. */
+  children?: Promise<readonly Row[]>;
+  /** Number of comparisons with newer rows that have started. */
+  comparisonCount: number;
+}
+
+/** The state that VS Code has of a row. A row that replaces another one takes it over. */
+interface Rendering extends Branch {
+  /** The object that VS Code knows, and passes to commands. */
+  element: Row;
+  /** The object that has the current data. */
+  latest: Row;
+  /** The serialized appearance that was last passed to VS Code. */
+  appearance?: string;
+  /** The tooltip text and when it was created. VS Code keeps showing that text until the row is rendered again. */
+  tooltip?: { text: string; at: number } | undefined;
+  /** Whether the user has collapsed the row since expanding it. */
+  isCollapsed?: boolean;
+}
+
 /**
  * A row of a view. Its tree item is created when VS Code requests it. Its children are loaded when it is first
  * expanded, and cached until {@link clearChildren} is called.
@@ -24,16 +46,25 @@ export abstract class Row implements CommandTarget {
   /** Renders the row again. Set by the view that renders the row. */
   redraw?: () => void;
   private loaded: Promise<readonly Row[]> | undefined;
-  /** The serialized appearance that was last passed to VS Code. */
-  private lastRendered: string | undefined;
-  /** The tooltip text and when it was created. VS Code keeps showing that text until the row is rendered again. */
-  private shownTooltip: { text: string; at: number } | undefined;
   /** Whether the rendered appearance is out of date, which can happen through the passage of time alone. */
   isOutdated = false;
-  /** Whether the user has collapsed the row since expanding it. */
-  isCollapsed = false;
+  /** Whether loading the children can take so long that the reload of an ancestor must not wait for it. */
+  readonly isSlowToLoad: boolean = false;
+  rendering: Rendering = { element: this, latest: this, comparisonCount: 0 };
 
   constructor(readonly parent: Row | undefined) {}
+
+  /** The row that has replaced this one, or else this row. */
+  get latest(): Row {
+    return this.rendering.latest;
+  }
+
+  /** Takes the place of a row that VS Code has. VS Code keeps the earlier object, which leads to this one from now on. */
+  replace(earlier: Row): void {
+    const { rendering, redraw, selectedWith } = earlier.latest;
+    Object.assign(this, { rendering, redraw, selectedWith });
+    rendering.latest = this;
+  }
 
   /**
    * Returns the tree item. It is called for every row of a branch at the same time, so it must not perform I/O.
@@ -46,9 +77,9 @@ export abstract class Row implements CommandTarget {
   /** Returns the tree item for VS Code, and records it as the rendered appearance. */
   renderItem(): TreeItem {
     const item = this.item();
-    this.lastRendered = this.appearance(item);
+    this.rendering.appearance = this.appearance(item);
     this.isOutdated = false;
-    this.shownTooltip = undefined;
+    this.rendering.tooltip = undefined;
     return item;
   }
 
@@ -59,7 +90,7 @@ export abstract class Row implements CommandTarget {
    */
   resolveTooltip(at = performance.now()): MarkdownString | undefined {
     const tooltip = this.tooltip();
-    this.shownTooltip = tooltip && { text: tooltip.value, at };
+    this.rendering.tooltip = tooltip && { text: tooltip.value, at };
     return tooltip;
   }
 
@@ -101,28 +132,31 @@ export abstract class Row implements CommandTarget {
     const before = this.appearance();
     update();
     const after = this.appearance();
-    this.isOutdated = this.lastRendered !== undefined && this.lastRendered !== after;
-    return after !== before || this.isTooltipOutdated;
+    this.isOutdated = (this.rendering.appearance ?? after) !== after;
+    const mayCloseTooltip = performance.now() - (this.rendering.tooltip?.at ?? 0) > tooltipGraceMs;
+    return after !== before || (mayCloseTooltip && this.hasOtherTooltip());
   }
 
-  private get isTooltipOutdated(): boolean {
-    const { shownTooltip: lastTooltip } = this;
-    return (
-      lastTooltip !== undefined &&
-      performance.now() - lastTooltip.at > tooltipGraceMs &&
-      this.tooltip()?.value !== lastTooltip.text
-    );
+  /** Returns whether VS Code has rendered the row with another appearance or tooltip than it has now. */
+  differsFromRendering(): boolean {
+    const { appearance } = this.rendering;
+    return appearance !== undefined && (appearance !== this.appearance() || this.hasOtherTooltip());
   }
 
-  /** Serializes the visible parts of the row. */
+  private hasOtherTooltip(): boolean {
+    const { tooltip } = this.rendering;
+    return tooltip !== undefined && tooltip.text !== this.tooltip()?.value;
+  }
+
+  /** Serializes the parts of the row that VS Code keeps until it renders the row again. */
   protected appearance(item = this.item()): string {
-    const { label, description, iconPath, contextValue, resourceUri, collapsibleState } = item;
-    return JSON.stringify([label, description, iconPath, contextValue, resourceUri?.toString(), collapsibleState]);
-  }
-
-  /** Serializes the visible parts of the row and its tooltip. */
-  serializeAppearance(): string {
-    return `${this.appearance()}\n${this.tooltip()?.value ?? ''}`;
+    const { label, description, iconPath, contextValue, resourceUri, collapsibleState, command } = item;
+    const visible = [label, description, iconPath, contextValue, resourceUri?.toString(), collapsibleState];
+    // A row among the arguments leads to its latest replacement.
+    const click = JSON.stringify(command, (_, value: unknown) =>
+      value instanceof Row ? undefined : typeof value === 'bigint' ? String(value) : value,
+    );
+    return JSON.stringify([...visible, click]);
   }
 
   protected load(): Promise<readonly Row[]> {

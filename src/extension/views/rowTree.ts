@@ -1,4 +1,6 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import {
+  commands,
   EventEmitter,
   window,
   type Disposable,
@@ -9,14 +11,17 @@ import {
   type TreeView,
 } from 'vscode';
 import { toBackupError } from '../../engine';
-import { CoalescingRunner, EventLoopYielder, mapYielding } from '../../engine/helpers';
+import { CoalescingRunner, EventLoopYielder } from '../../engine/helpers';
 import { withLocalTimes } from '../ui/format';
 import { sanitizeLine, sanitizeName } from '../ui/sanitize';
+import { compareBranch, findChangedRows } from './findChangedRows';
 import { ErrorRow } from './noteRows';
-import type { Row } from './row';
+import type { Branch, Row } from './row';
 
-/** Time to wait for VS Code to request the root rows after a change, before the change is announced again. */
-const rootRequestTimeoutMs = 2000;
+/** Time to wait for VS Code to request the rows of a branch after a change, before the change is announced again. */
+const requestTimeoutMs = 2000;
+/** Maximum number of times that a change is announced again. VS Code requests nothing for a row that it no longer shows. */
+const maxRepeats = 5;
 
 /** Creates a tree view. All views are created here, so that secrets are redacted from every row. */
 export function createRowView(
@@ -33,6 +38,8 @@ export function createRowView(
   });
   // Track the selection separately, because the view's own list is incomplete while VS Code reloads the rows.
   view.onDidChangeSelection(({ selection }) => tree.handleSelectionChange(selection));
+  view.onDidCollapseElement(({ element }) => tree.handleCollapse(element));
+  view.onDidExpandElement(({ element }) => tree.handleExpand(element));
   tree.getCurrentSelection = () => view.selection;
   tree.isVisible = () => view.visible;
   // VS Code rejects the request if it is refreshing the row.
@@ -40,7 +47,11 @@ export function createRowView(
   return view;
 }
 
-/** Provides rows to a tree view. */
+/**
+ * Provides rows to a tree view. When a change of a row is announced, VS Code discards all its descendants until it has
+ * received them again, and a command on one of them then gets no row. The tree therefore loads new rows first, and
+ * announces only those that differ.
+ */
 export class RowTree implements TreeDataProvider<Row>, Disposable {
   private readonly changes = new EventEmitter<Row | undefined>();
   readonly onDidChangeTreeData: Event<Row | undefined> = this.changes.event;
@@ -48,12 +59,11 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
   private lastRender: Promise<unknown> = Promise.resolve();
   private readonly reloadRunner = new CoalescingRunner();
   private pendingReloads: Promise<unknown> = Promise.resolve();
-  /** The root rows that were last passed to VS Code. */
-  private renderedRows: readonly Row[] = [];
+  private readonly rootBranch: Branch = { comparisonCount: 0 };
   /** Root rows that were loaded in advance, to be returned the next time VS Code requests them. */
   private preloadedRoots: readonly Row[] | undefined;
-  /** Runs from the announcement of new root rows until VS Code requests them. */
-  private rootRequestTimer: NodeJS.Timeout | undefined;
+  /** Each timer runs from the announcement of a branch until VS Code requests its rows. */
+  private readonly requestTimers = new Map<Branch, NodeJS.Timeout>();
   /** Returns whether the view is visible. VS Code requests no rows of a hidden view. */
   isVisible: () => boolean = () => false;
   /** Expands a row, and changes neither the selection nor the focus. */
@@ -95,25 +105,43 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
     this.resolveSelection = undefined;
   }
 
-  /** Renders a row and its expanded descendants again, or all rows if none is given. Rows keep their cached data. */
-  redraw(row?: Row): void {
-    if (row === undefined) this.preloadedRoots = undefined;
-    // If one of several selected rows is rendered alone, VS Code stops showing it as selected.
-    const isOneOfSeveral = row !== undefined && this.selected.length > 1 && this.selected.includes(row);
-    this.announce(isOneOfSeveral ? row.parent : row);
+  handleCollapse(row: Row): void {
+    row.rendering.isCollapsed = true;
   }
 
-  /**
-   * Reloads all rows, including expanded descendants, and renders them if they have changed. The rows are loaded before
-   * VS Code is notified, because VS Code has no rows while it waits for new ones, and a command would then not receive
-   * the selection.
-   */
-  async reload(): Promise<void> {
+  handleExpand(row: Row): void {
+    if (!row.rendering.isCollapsed) return;
+    // VS Code shows its cached children, which were not compared while the row was collapsed.
+    row.rendering.isCollapsed = false;
+    this.redraw(row);
+  }
+
+  /** Brings a row and its descendants up to date, or all rows if none is given. A hidden view loads nothing. */
+  redraw(row?: Row): void {
+    if (this.isVisible()) return void this.reload(row);
+    if (row === undefined) this.preloadedRoots = undefined;
+    this.announce(row);
+  }
+
+  /** Compares a row and its expanded descendants, or all rows, with those that VS Code has, and announces the differences. */
+  async reload(row?: Row): Promise<void> {
+    if (row === undefined) return await this.reloadRoots();
+    // VS Code requests the children again after the announcement, and then reports the error itself.
+    await this.announceAfterDelivery(await findChangedRows(row, this).catch(() => [row]));
+  }
+
+  /** Returns the current children of a row. */
+  async listChildren(row: Row): Promise<readonly Row[]> {
+    return await row.children();
+  }
+
+  private async reloadRoots(): Promise<void> {
     const run = this.reloadRunner.run(async () => {
-      const rows = await this.readRoots();
-      if (await preloadExpandedRows(rows, this.preloadedRoots ?? this.renderedRows)) return;
-      this.preloadedRoots = rows;
-      this.announce(undefined);
+      let rows: readonly Row[] | undefined;
+      const load = async () => (rows = await this.readRoots());
+      const changed = await compareBranch(this.rootBranch, load, this).catch(() => 'all' as const);
+      if (changed === 'all' || this.preloadedRoots !== undefined) this.preloadedRoots = rows;
+      await this.announceAfterDelivery(changed === 'all' ? [undefined] : changed);
     });
     // Also wait for earlier reloads, because one that is in progress may perform this reload too.
     this.pendingReloads = Promise.allSettled([this.pendingReloads, run]).then(() => undefined);
@@ -124,9 +152,10 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
    * Returns a row's tree item. VS Code requests all rows of a branch at the same time, and there can be thousands, so
    * the requests are processed sequentially and yield to the event loop.
    */
-  getTreeItem(row: Row): Promise<TreeItem> {
+  getTreeItem(element: Row): Promise<TreeItem> {
     const rendered = this.lastRender.then(async () => {
       await this.yielder.yieldIfDue();
+      const row = element.latest;
       row.selectedWith = this.getCurrentSelection;
       row.redraw ??= () => this.redraw(row);
       // VS Code registers the rows of a branch as soon as it has the last item.
@@ -137,26 +166,60 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
     return rendered;
   }
 
-  async getChildren(row?: Row): Promise<Row[]> {
-    if (row !== undefined) return [...(await row.children())];
-    clearTimeout(this.rootRequestTimer);
-    const rows = this.preloadedRoots ?? (await this.readRoots());
-    this.preloadedRoots = undefined;
-    this.renderedRows = rows;
+  async getChildren(element?: Row): Promise<Row[]> {
+    const children = element === undefined ? this.takeRoots() : this.listChildren(element.latest);
+    const branch = element?.rendering ?? this.rootBranch;
+    branch.children = children;
+    this.stopRequestTimer(branch);
+    if (element !== undefined) element.rendering.isCollapsed = false;
+    const rows = await children;
+    for (const row of rows) row.rendering.element = row;
     return [...rows];
   }
 
+  private async takeRoots(): Promise<readonly Row[]> {
+    const rows = this.preloadedRoots;
+    this.preloadedRoots = undefined;
+    return rows ?? (await this.readRoots());
+  }
+
   /**
-   * Announces a change of a row or of the root rows. VS Code can lose a change of the roots that arrives while it opens the
-   * view. The window then keeps rows that the extension host has discarded, without children and without working
-   * commands. The change is therefore repeated until VS Code requests the roots.
+   * Announces changes once the window has processed the rows that it has requested. If it receives a branch together with
+   * a change of that branch, it keeps rows that the extension host has discarded, on which no command works.
    */
-  private announce(row: Row | undefined): void {
-    if (row === undefined) {
-      clearTimeout(this.rootRequestTimer);
-      this.rootRequestTimer = setTimeout(() => this.isVisible() && this.announce(undefined), rootRequestTimeoutMs);
+  private async announceAfterDelivery(rows: readonly (Row | undefined)[]): Promise<void> {
+    if (rows.length === 0) return;
+    // VS Code requests the items of a branch when it has the rows, and replies to the window when it has the last item.
+    await nextTurn();
+    await this.lastRender;
+    await nextTurn();
+    await commands.executeCommand('noop').then(undefined, () => undefined);
+    for (const row of rows) this.announce(row);
+  }
+
+  /**
+   * Announces a change of a row or of the root rows. VS Code delays some announcements, so one can still meet a request
+   * for its branch and be lost. It is therefore repeated until VS Code requests the rows of that branch.
+   */
+  private announce(changed: Row | undefined, repeats = 0): void {
+    // If one of several selected rows is rendered alone, VS Code stops showing it as selected.
+    const isOneOfSeveral = this.selected.length > 1 && this.selected.some(({ latest }) => latest === changed?.latest);
+    const row = isOneOfSeveral ? changed?.parent : changed;
+    const branch = row?.rendering ?? this.rootBranch;
+    this.stopRequestTimer(branch);
+    if ((row === undefined || branch.children !== undefined) && repeats < maxRepeats) {
+      const repeat = () => {
+        this.stopRequestTimer(branch);
+        if (this.isVisible() && !row?.rendering.isCollapsed) this.announce(row, repeats + 1);
+      };
+      this.requestTimers.set(branch, setTimeout(repeat, requestTimeoutMs));
     }
-    this.changes.fire(row);
+    this.changes.fire(row?.rendering.element);
+  }
+
+  private stopRequestTimer(branch: Branch): void {
+    clearTimeout(this.requestTimers.get(branch));
+    this.requestTimers.delete(branch);
   }
 
   private async readRoots(): Promise<readonly Row[]> {
@@ -172,13 +235,13 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
   }
 
   resolveTreeItem(item: TreeItem, row: Row): TreeItem {
-    const tooltip = row.resolveTooltip();
+    const tooltip = row.latest.resolveTooltip();
     if (tooltip !== undefined) item.tooltip = tooltip;
     return item;
   }
 
   dispose(): void {
-    clearTimeout(this.rootRequestTimer);
+    for (const timer of this.requestTimers.values()) clearTimeout(timer);
     this.changes.dispose();
   }
 }
@@ -195,30 +258,4 @@ function accessibleLabelOf(row: Row, { label, description }: TreeItem): string {
   const detailTexts = row.accessibleDetails().map((text) => text && sanitizeLine(text));
   const parts = [typeof label === 'string' ? label : label?.label, ...detailTexts, description];
   return parts.filter((part) => typeof part === 'string' && part !== '').join(', ');
-}
-
-/**
- * Recursively loads the children of the new rows that replace expanded rows in `earlier`.
- *
- * @returns Whether all rows are unchanged, with the same order and text.
- */
-async function preloadExpandedRows(rows: readonly Row[], earlier: readonly Row[]): Promise<boolean> {
-  const yielder = new EventLoopYielder();
-  const byId = new Map(await mapYielding(earlier, (row) => [idOf(row), row] as const));
-  let isSame = rows.length === earlier.length;
-  for (const [index, row] of rows.entries()) {
-    await yielder.yieldIfDue();
-    const before = byId.get(idOf(row));
-    isSame &&=
-      before !== undefined && before === earlier[index] && row.serializeAppearance() === before.serializeAppearance();
-    if (before?.isLoaded !== true || before.isCollapsed) continue;
-    const isSameBelow = await preloadExpandedRows(await row.children(), await before.children());
-    isSame &&= isSameBelow;
-  }
-  return isSame;
-}
-
-function idOf(row: Row): string {
-  const { id, label } = row.item();
-  return id ?? JSON.stringify(label);
 }

@@ -27,11 +27,14 @@ describe('a click on a row of a context', () => {
   const readTabs = () => vscode.page.locator('.tab .monaco-icon-label-container').allTextContents();
   const expectTabs = (...names: string[]) => eventually(async () => assert.deepEqual(await readTabs(), names));
 
-  /** Runs `action` while the context is reloading. The window still shows the rows that the extension host has discarded. */
-  async function duringReload(action: () => Promise<void>): Promise<void> {
+  /** Runs `action` while the context is reloading, after `refresh` has started that. */
+  async function duringReload(
+    action: () => Promise<void>,
+    refresh = () => vscode.clickTitleButton('Contexts', 'Refresh'),
+  ): Promise<void> {
     let release: (() => void) | undefined;
     holdListing = () => new Promise((resolve) => (release = resolve));
-    await vscode.clickTitleButton('Contexts', 'Refresh');
+    await refresh();
     await eventually(() => assert.ok(release));
     holdListing = undefined;
     await action();
@@ -40,7 +43,23 @@ describe('a click on a row of a context', () => {
     release?.();
   }
 
+  /** Refreshes the view while it is hidden. The window then shows rows that the extension host has discarded. */
+  async function refreshWhileHidden(): Promise<void> {
+    const toggle = () => vscode.view('Contexts').locator('.pane-header .title').click();
+    await toggle();
+    await vscode.clickTitleButton('Backups', 'Refresh');
+    await toggle();
+  }
+
+  /** Clicks an inline button once, without the retry of `clickRowButton`. */
+  async function clickBackUp(stream: string): Promise<void> {
+    const row = await rowOf(stream);
+    await row.hover();
+    await row.getByRole('button', { name: 'Back Up Streams…' }).click();
+  }
+
   beforeEach(async () => {
+    holdListing = undefined;
     const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
     const folder = temp('workspace', 'jetstream-backups', 'shop', 'config');
     mkdirSync(folder, { recursive: true });
@@ -89,7 +108,7 @@ describe('a click on a row of a context', () => {
     await click('PAYMENTS');
     await expectTabs('stream_PAYMENTS (live in shop).json');
     await vscode.treeRow('Contexts', /^of_PAYMENTS/);
-    await duringReload(() => click('ORDERS'));
+    await duringReload(() => click('ORDERS'), refreshWhileHidden);
     await expectTabs('ORDERS.json');
     await vscode.treeRow('Contexts', /^of_ORDERS/);
 
@@ -102,6 +121,23 @@ describe('a click on a row of a context', () => {
     const consumers = (await vscode.treeRows('Contexts')).flatMap((row) => /^of_\w+/.exec(row) ?? []);
     assert.deepEqual(consumers, ['of_INVOICES', 'of_ORDERS', 'of_PAYMENTS']);
     assert.deepEqual(await vscode.notifications(), []);
+  });
+
+  it('passes its row to a command during a refresh', async () => {
+    await openShop();
+    await duringReload(() => clickBackUp('AUDIT'));
+    assert.equal(await vscode.quickInput.count(), 0);
+    await vscode.waitForNotification(/Backed up and verified AUDIT/);
+  });
+
+  it("shows the command's picker with its only context if VS Code has discarded the row", async () => {
+    await openShop();
+    await duringReload(() => clickBackUp('AUDIT'), refreshWhileHidden);
+    await vscode.quickInput.getByPlaceholder('VS Code lost the selection. Which context?').waitFor();
+    await vscode.screenshot('lost-row-picker');
+    await vscode.pickQuickPick('shop');
+    await vscode.pickMany(['AUDIT']);
+    await vscode.waitForNotification(/Backed up and verified AUDIT/);
   });
 
   it('opens the review of a data loss if the rows are reloading', async () => {

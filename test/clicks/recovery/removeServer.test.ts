@@ -48,7 +48,6 @@ describe('Removing a lost server in the workbench', () => {
 
     await vscode.expandTreeRow('Recovery', /^shop/);
     await vscode.clickRowButton('Recovery', /^n3offline/, 'Remove Peer…');
-    await vscode.pickQuickPick('Remove it from the cluster…');
     await vscode.waitForDialog(/Remove n3 from the cluster\?.*2 streams may lose messages/);
     await vscode.screenshot('remove-server');
     await vscode.answerDialog('Restore Them First…');
@@ -61,7 +60,6 @@ describe('Removing a lost server in the workbench', () => {
     await vscode.waitForNotification(/Restored SAVED into shop/);
 
     await vscode.clickRowButton('Recovery', /^n3offline/, 'Remove Peer…');
-    await vscode.pickQuickPick('Remove it from the cluster…');
     await vscode.waitForDialog(/Remove n3 from the cluster\?.*1 stream may lose messages: UNSAVED/);
     await vscode.answerDialog('Remove n3…');
     await vscode.typeInput('n3');

@@ -233,8 +233,8 @@ describe('the rows of the Backups view', () => {
       assert.deepEqual(await readLabels(), ['TIME, damaged']);
     });
     const collapsedRow = row(await readLocalRows(), anySetRow);
-    await collapsedRow.children();
-    collapsedRow.isCollapsed = true;
+    await tree.getChildren(collapsedRow);
+    tree.handleCollapse(collapsedRow);
     await createOrdersSet();
     await eventually(async () => assert.equal((await sets.listAll()).filter(({ kind }) => kind === 'set').length, 2));
     await tree.reload();

@@ -132,7 +132,7 @@ describe('configuration folders', () => {
       const file = Uri.file(path('team/stream_ORDERS.json'));
       await findLens('Apply to blue', file);
       const matching = prompts.run('matchContext');
-      for (const answer of ['team', 'green']) await prompts.pick(answer);
+      await prompts.pick('green');
       await matching;
       await findLens('Apply to green', file);
       const moving = prompts.run('chooseConfigurationFolder', { context: 'green' });

@@ -42,6 +42,13 @@ describe('system contexts', () => {
     }
   });
 
+  it('are listed first if they have the servers of the context', async () => {
+    const running = prompts.run('chooseSystemContext', { context: 'pairing-staging' });
+    assert.equal((await prompts.readActiveItem(/Which context/))?.label, 'pairing-staging-sys');
+    prompts.escape();
+    await running;
+  });
+
   it('are saved only if they connect to the same servers as the context they are paired with', async () => {
     const rejected = prompts.run('chooseSystemContext', { context });
     await prompts.pick('pairing-staging-sys');

@@ -1,5 +1,10 @@
 import assert from 'node:assert/strict';
-import { emptySelection, getSingleContext, parseSelection } from '../../../src/extension/commands/options/selection';
+import {
+  emptySelection,
+  getSingleContext,
+  lostSelection,
+  parseSelection,
+} from '../../../src/extension/commands/options/selection';
 import type { CommandTarget } from '../../../src/extension/ids';
 
 const mondaySet = '/b/local/2026-11-23T12-00-00Z';
@@ -96,14 +101,15 @@ describe('parseSelection', () => {
     assert.equal(parseSelection([]), emptySelection);
   });
 
-  it('rejects a selection with a missing row, which VS Code passes while a view is refreshing', () => {
+  it('is lost if a row is missing, which VS Code passes while a view is refreshing', () => {
     const clicked = streamRow(mondaySet, 'CACHE');
     for (const args of [
       [clicked, [clicked, undefined]],
+      [undefined],
       [undefined, undefined],
       [null, [null, clicked]],
     ]) {
-      assert.throws(() => parseSelection(args), { code: 'changedMeanwhile' });
+      assert.equal(parseSelection(args), lostSelection);
     }
   });
 });

@@ -7,7 +7,7 @@ import type { Services } from '../../createServices';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { fileUriOf } from '../../services/documents/remoteFiles';
 import { t } from '../../ui/l10n';
-import { confirm, pickOne, type Choice } from '../../ui/questions/ask';
+import { confirm, pickIfSeveral, type Choice } from '../../ui/questions/ask';
 import type { RowCommand } from '../options/command';
 import type { SelectedStream, Selection } from '../options/selection';
 
@@ -115,10 +115,9 @@ async function chooseManifestOrStream(source: BackupSource): Promise<string | Se
     ...(source.kind === 'set' ? [{ label: manifestName, value: joinPath(source.path, manifestName) }] : []),
     ...streams.map((stream) => ({ label: stream.name, description: t('files of the stream'), value: stream })),
   ];
-  const [first] = choices;
-  if (first === undefined)
+  if (choices.length === 0)
     throw source.problem ?? new BackupError('notABackup', t('{0} contains no streams.', source.path));
-  return choices.length === 1 ? first.value : await pickOne(t('Open File'), t('Which file or stream?'), choices);
+  return await pickIfSeveral(t('Open File'), t('Which file or stream?'), choices);
 }
 
 /** @throws BackupError `fileAccess` if the stream has no JSON file. */
@@ -136,5 +135,5 @@ async function chooseStreamFile(
   );
   if (choices.length === 0)
     throw new BackupError('fileAccess', t('No file in {0} contains the configuration of {1}.', source.path, name));
-  return await pickOne(t('Open File'), t('Which file of {0}?', name), choices);
+  return await pickIfSeveral(t('Open File'), t('Which file of {0}?', name), choices);
 }

@@ -11,7 +11,7 @@ import type { BucketTarget, EntryTarget } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { Buckets } from '../../services/buckets/buckets';
 import { t } from '../../ui/l10n';
-import { confirm, pickMany, pickOne, promptForText } from '../../ui/questions/ask';
+import { confirm, pickMany, pickIfSeveral, pickOne, promptForText } from '../../ui/questions/ask';
 import { streamKindNames } from '../../ui/texts/describeAccount';
 import { describeEntry } from '../../ui/texts/describeEntry';
 import { chooseBackup, recommendSets } from '../backup/chooseBackup';
@@ -123,7 +123,7 @@ async function pickBucket(title: string, streams: readonly string[], emptyMessag
       value,
     };
   });
-  return buckets.length === 1 ? buckets[0] : await pickOne(title, t('Which bucket?'), choices);
+  return await pickIfSeveral(title, t('Which bucket?'), choices);
 }
 
 /**

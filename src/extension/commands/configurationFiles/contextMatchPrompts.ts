@@ -3,7 +3,7 @@ import type { Services } from '../../createServices';
 import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction } from '../../ui/notify';
-import { pickOne, runPromptSteps, type PickStep } from '../../ui/questions/ask';
+import { pickIfSeveral, runPromptSteps, type PickStep } from '../../ui/questions/ask';
 import { endBackNavigation } from '../../ui/questions/backNavigation';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 
@@ -41,7 +41,11 @@ export class ContextMatchPrompts {
       description: existing.includes(context) ? t('your context {0}', context) : t('none of your contexts'),
       value: name,
     }));
-    const name = await pickOne(t('Match Workspace Context'), t('Which context of the workspace settings?'), choices);
+    const name = await pickIfSeveral(
+      t('Match Workspace Context'),
+      t('Which context of the workspace settings?'),
+      choices,
+    );
     if (name !== undefined) await this.prompt(name);
   }
 

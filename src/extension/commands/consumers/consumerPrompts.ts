@@ -23,7 +23,7 @@ import { summarizeJudgement } from '../../ui/describeFindings';
 import { countOf, describeAge, describeTime, formatStreamNameOrCount, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createStepActions } from '../../ui/notify';
-import { confirm, pickOne, runPromptSteps, type Choice } from '../../ui/questions/ask';
+import { confirm, pickIfSeveral, pickOne, runPromptSteps, type Choice } from '../../ui/questions/ask';
 import { withBackNavigation } from '../../ui/questions/backNavigation';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import type { ContextPrompts } from '../contexts/contextPrompts';
@@ -117,7 +117,7 @@ export class ConsumerPrompts {
       return { context, stream, consumers: [step.consumer], until: { seq: BigInt(step.until) } };
     const candidates = await this.readCandidates(context, stream);
     const consumer =
-      selection.consumer ?? (await pickOne(title, t('Which consumer?'), listConsumerChoices(candidates)));
+      selection.consumer ?? (await pickIfSeveral(title, t('Which consumer?'), listConsumerChoices(candidates)));
     if (consumer === undefined) return undefined;
     const consumerTitle =
       consumer === '*'

@@ -5,7 +5,7 @@ import type { ContextAccess, KnownContext } from '../../services/runs/contextAcc
 import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { withWaitingIndicator } from '../../ui/progress';
-import { pickMany, pickOne, promptForText, type Choice } from '../../ui/questions/ask';
+import { hasOnlyChoice, pickIfSeveral, pickMany, pickOne, promptForText, type Choice } from '../../ui/questions/ask';
 import type { ContextConnectionPrompts } from './contextConnection';
 
 /** Prompts for the contexts and streams that the tree selection does not specify. */
@@ -37,8 +37,7 @@ export class ContextPrompts {
     preselected?: string,
   ): Promise<string | undefined> {
     if (selectedContext !== undefined) return selectedContext;
-    const choices = await this.listChoices();
-    return choices.length === 1 ? choices[0]?.value : await pickOne(title, prompt, choices, preselected);
+    return await pickIfSeveral(title, prompt, await this.listChoices(), preselected);
   }
 
   /**
@@ -57,6 +56,20 @@ export class ContextPrompts {
     return context === undefined ? undefined : await this.chooseContextToConnect(context, title);
   }
 
+  /** Prompts for the context of a cluster's system account, and lists the likely ones first. */
+  async chooseSystemContext(context: string, title: string): Promise<string | undefined> {
+    const known = await this.access.listKnownContexts();
+    const servers = known.find(({ name }) => name === context)?.address?.split(/,\s*/) ?? [];
+    const likelihoodOf = (name: string) => {
+      const { address } = known.find((each) => each.name === name) ?? {};
+      const sharesServer = address?.split(/,\s*/).some((url) => servers.includes(url)) ?? false;
+      return name === context ? -1 : 2 * Number(sharesServer) + Number(/sys/i.test(name));
+    };
+    const choices = buildContextChoices(known).sort((a, b) => likelihoodOf(b.value) - likelihoodOf(a.value));
+    const system = await pickIfSeveral(title, t('Which context?'), choices);
+    return system === undefined ? undefined : await this.chooseContextToConnect(system, title);
+  }
+
   /** Returns a quick pick item for each context. */
   async listChoices(): Promise<Choice<string>[]> {
     return buildContextChoices(await this.access.listKnownContexts());
@@ -71,7 +84,7 @@ export class ContextPrompts {
   /** Prompts for one or more contexts. Returns undefined if the user cancels. */
   async chooseContexts(title: string): Promise<string[] | undefined> {
     const choices = await this.listChoices();
-    if (choices.length === 1) return choices.map(({ value }) => value);
+    if (hasOnlyChoice(choices)) return choices.map(({ value }) => value);
     const multipleContextsChoice = { label: t('Several contexts…'), value: '' };
     const picked = await pickOne(title, t('Which context?'), [...choices, multipleContextsChoice]);
     if (picked === multipleContextsChoice.value) return await pickMany(title, t('Which contexts?'), choices);
@@ -110,12 +123,11 @@ export class ContextPrompts {
     return await withWaitingIndicator(t('Reading the streams of {0}', context), this.access.readStreamListing(context));
   }
 
-  /** Prompts for one stream of a context. Returns undefined if the user cancels. */
+  /** Returns the only stream of a context, or prompts for one. Returns undefined if the user cancels. */
   async chooseStream(context: string, title: string): Promise<string | undefined> {
-    const choices = this.access
-      .listStreams(context)
-      .then((streams) => streams.map(({ config: { name } }) => ({ label: escapeInvisible(name), value: name })));
-    return await pickOne(title, t('Which stream?'), choices);
+    const names = (await this.listStreams(context)).map(({ config }) => config.name);
+    const choices = names.map((name) => ({ label: escapeInvisible(name), value: name }));
+    return await pickIfSeveral(title, t('Which stream?'), choices);
   }
 
   /**

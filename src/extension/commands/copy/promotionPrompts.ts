@@ -15,7 +15,7 @@ import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { PastPromotion, Promotions } from '../../services/runs/promotions';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { pickOne, runPromptSteps, type Choice, type Step } from '../../ui/questions/ask';
+import { pickIfSeveral, pickOne, runPromptSteps, type Choice, type Step } from '../../ui/questions/ask';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import type { BackupPrompts } from '../backup/backupPrompts';
 import type { ContextPrompts } from '../contexts/contextPrompts';
@@ -99,8 +99,7 @@ export class PromotionPrompts {
     });
     const choices = [...mirrorChoices, ...past];
     if (choices.length === 0) throw createNoMirrorError(context, selectedStream);
-    if (choices.length === 1) return choices[0]?.value;
-    return await pickOne(t('Promote a mirror in {0}', context), t('Which mirror?'), choices);
+    return await pickIfSeveral(t('Promote a mirror in {0}', context), t('Which mirror?'), choices);
   }
 
   private async failBack({ context, as, mirror }: PastPromotion): Promise<void> {

@@ -24,7 +24,7 @@ import { createCommandTarget } from '../../ui/commandTarget';
 import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { withWaitingIndicator } from '../../ui/progress';
-import { pickOne } from '../../ui/questions/ask';
+import { pickIfSeveral } from '../../ui/questions/ask';
 import {
   describeEncryption,
   describeIntervalHours,
@@ -76,13 +76,12 @@ async function chooseContext(
       'contextNotFound',
       t('There are no contexts or backups yet. Add a context, or open a backup folder.'),
     );
-  if (candidates.length === 1) return candidates[0];
   const choices = candidates.map((name) => ({
     label: escapeInvisible(name),
     description: countOf(sets.filter(({ summary }) => summary.context === name).length, 'backup'),
     value: name,
   }));
-  return await pickOne(t('Show Backup History'), t('Which context?'), choices);
+  return await pickIfSeveral(t('Show Backup History'), t('Which context?'), choices);
 }
 
 type FoundLocations = Required<Pick<HistoryRequest, 'locations' | 'otherSets'>> & { errors: string[] };

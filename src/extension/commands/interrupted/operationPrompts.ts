@@ -17,7 +17,7 @@ import type { AbandonedWork, Operations } from '../../services/runs/operations';
 import { countOf, formatFirstNames, joinFirstStreams } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createStepActions, type Notifier } from '../../ui/notify';
-import { confirm, pickMany, pickOne, type Choice } from '../../ui/questions/ask';
+import { confirm, pickMany, pickIfSeveral, pickOne, type Choice } from '../../ui/questions/ask';
 import { splitSentences } from '../../ui/shortenNotification';
 import { operationLabel } from '../../ui/texts/operationLabel';
 import { WritePrompts } from '../contexts/writePrompts';
@@ -244,9 +244,7 @@ export class OperationPrompts {
 
 async function chooseContext(contexts: readonly string[]): Promise<string | undefined> {
   const choices = contexts.map((value) => ({ label: value, value }));
-  return contexts.length === 1
-    ? contexts[0]
-    : await pickOne(t('Resolve Unfinished Operation'), t('Select a context'), choices);
+  return await pickIfSeveral(t('Resolve Unfinished Operation'), t('Select a context'), choices);
 }
 
 function createReopenChoice(streams: string[]): Choice<'reopen'> {

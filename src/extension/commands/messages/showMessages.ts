@@ -4,7 +4,7 @@ import type { Services } from '../../createServices';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { MessageOrigin } from '../../services/documents/messagePages';
 import { t } from '../../ui/l10n';
-import { confirm, pickOne } from '../../ui/questions/ask';
+import { confirm, pickIfSeveral, pickOne } from '../../ui/questions/ask';
 import { chooseBackup } from '../backup/chooseBackup';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
@@ -148,5 +148,5 @@ async function chooseBackupStream(source: string, stream?: string): Promise<Mess
 async function pickStream(names: readonly string[], emptyMessage: string): Promise<string | undefined> {
   if (names.length === 0) throw new BackupError('streamNotFound', emptyMessage);
   const choices = names.map((name) => ({ label: escapeInvisible(name), value: name }));
-  return names.length === 1 ? names[0] : await pickOne(t('Show Messages'), t('Which stream?'), choices);
+  return await pickIfSeveral(t('Show Messages'), t('Which stream?'), choices);
 }

@@ -66,23 +66,19 @@ export interface Selection extends Pick<CommandTarget, ClickedField> {
 /** The selection for a command run from the Command Palette or from a key binding without arguments. */
 export const emptySelection: Selection = { sources: [], contexts: [], paths: [] };
 
+/** The selection for a command that was run on rows, of which VS Code has not passed all. It selects nothing. */
+export const lostSelection: Selection = { ...emptySelection };
+
 /**
  * Parses the arguments that VS Code passes to a command: the clicked tree item or file, followed by all selected ones.
- * If the clicked item is outside the selection, only that item is used.
- *
- * @throws BackupError `changedMeanwhile` if an item is missing. VS Code passes no value for items that it is
- * refreshing.
+ * If the clicked item is outside the selection, only that item is used. Returns {@link lostSelection} if an item is
+ * missing, because VS Code passes no value for items that it is refreshing.
  */
 export function parseSelection(args: readonly unknown[]): Selection {
   const [clicked] = args;
   const selected = args.length === 1 ? toTarget(clicked)?.selectedWith?.() : args[1];
-  const rows = Array.isArray(selected) ? [clicked, ...(selected as unknown[])] : args.length > 1 ? [clicked] : [];
-  if (rows.some((row) => row === undefined || row === null)) {
-    const text = t(
-      'VS Code lost the selection because the view was refreshing, so nothing was changed. Select the items and try again.',
-    );
-    throw new BackupError('changedMeanwhile', text);
-  }
+  const rows = Array.isArray(selected) ? [clicked, ...(selected as unknown[])] : args.slice(0, 1);
+  if (rows.some((row) => row === undefined || row === null)) return lostSelection;
   const target = toTarget(clicked);
   if (target === undefined) return emptySelection;
   const isClickedSelected = Array.isArray(selected) && selected.some((each) => isSameItem(each, clicked));
@@ -175,12 +171,13 @@ function isUriLike(value: object): value is UriLike {
 function isSameItem(one: unknown, other: unknown): boolean {
   if (one === other) return true;
   if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return false;
-  return isUriLike(one) && isUriLike(other) && one.toString() === other.toString();
+  if (isUriLike(one) && isUriLike(other)) return one.toString() === other.toString();
+  return toTarget(one) === toTarget(other);
 }
 
 function toTarget(value: unknown): CommandTarget | undefined {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return undefined;
-  if (!isUriLike(value)) return value;
+  if (!isUriLike(value)) return (value as CommandTarget).latest ?? value;
   if (value.scheme === uriSchemes.draft) return { draft: value.toString() };
   if (value.scheme === uriSchemes.messages) return { messages: value.toString() };
   if (value.scheme === uriSchemes.entry) return { entryDocument: value.toString() };

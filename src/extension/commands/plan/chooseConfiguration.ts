@@ -3,7 +3,7 @@ import { workspace } from 'vscode';
 import type { Services } from '../../createServices';
 import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { pickOne, type Choice } from '../../ui/questions/ask';
+import { hasOnlyChoice, pickOne, type Choice } from '../../ui/questions/ask';
 import { showOpenDialog } from '../../ui/questions/dialogs';
 import { chooseBackup } from '../backup/chooseBackup';
 
@@ -34,7 +34,7 @@ export async function chooseConfiguration(
       groups.set(paths.join(), { paths, owners: [...(groups.get(paths.join())?.owners ?? []), name] });
   }
   const [first] = groups.values();
-  const isObvious = context === undefined ? groups.size === 1 : own.length > 0;
+  const isObvious = context === undefined ? hasOnlyChoice([...groups]) : own.length > 0;
   if (skipsIfObvious && isObvious && first !== undefined) return first.paths;
   const dialog = { title: question, openLabel: t('Choose'), canSelectFiles: true, canSelectFolders: true };
   const choices: Choice<() => Promise<string[] | string | undefined>>[] = [

@@ -6,6 +6,7 @@ import { parseFolderTimestamp } from '../../services/configuration/comparisons';
 import { resemblesConfiguration } from '../../services/configuration/isConfigurationDocument';
 import type { ContextRequest } from '../../services/runs/runner';
 import { t } from '../../ui/l10n';
+import { isRowLost } from '../../ui/questions/lostRow';
 import type { ContextMatchPrompts } from '../configurationFiles/contextMatchPrompts';
 import { saveEdits } from '../configurationFiles/saveEdits';
 import type { TargetPrompts } from '../configurationFiles/targetPrompts';
@@ -93,7 +94,7 @@ export class FileRequests {
         ...(streams && { streams: streams.map(({ name }) => name) }),
       }));
     const context = getSingleContext(selection);
-    const active = context === undefined ? findActiveConfigurationFile() : undefined;
+    const active = context === undefined && !isRowLost() ? findActiveConfigurationFile() : undefined;
     if (active !== undefined) return [{ source: active }];
     if (context !== undefined && !(await this.matches.matchUnmapped(context))) return [];
     const question = purpose === 'diff' ? t('Diff which configuration?') : t('Apply which configuration?');

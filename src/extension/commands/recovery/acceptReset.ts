@@ -6,7 +6,7 @@ import { countOf, describeTime, formatStreamNameOrCount } from '../../ui/format'
 import { t } from '../../ui/l10n';
 import { createCommandAction, hideDataLossAlarm } from '../../ui/notify';
 import { withWaitingIndicator } from '../../ui/progress';
-import { pickMany } from '../../ui/questions/ask';
+import { hasOnlyChoice, pickMany } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { readToken } from '../options/backupOptions';
@@ -51,7 +51,7 @@ export function createAcceptResetCommand(
         value: stream,
       }));
       const chosen =
-        selected !== undefined || resetStreams.length === 1
+        selected !== undefined || hasOnlyChoice(choices)
           ? resetStreams
           : await pickMany(title, t('Which streams?'), choices, resetStreams);
       if (chosen === undefined) return;

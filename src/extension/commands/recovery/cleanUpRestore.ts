@@ -8,7 +8,7 @@ import { joinFirstStreams } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, type Notifier } from '../../ui/notify';
 import { withViewProgress } from '../../ui/progress';
-import { pickMany, runPromptSteps } from '../../ui/questions/ask';
+import { hasOnlyChoice, pickMany, runPromptSteps } from '../../ui/questions/ask';
 import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
@@ -73,7 +73,8 @@ async function promptAndCleanUp(
     notifier.info(describeNoLeftovers(context, streams));
     return undefined;
   }
-  const chosen = streams === undefined && leftovers.length > 1 ? await chooseLeftovers(context, leftovers) : leftovers;
+  const chosen =
+    streams === undefined && !hasOnlyChoice(leftovers) ? await chooseLeftovers(context, leftovers) : leftovers;
   if (chosen === undefined || !(await confirmCleanUp(context, chosen))) return undefined;
   const permit = await writes.requestPermit(context, title);
   if (permit === undefined) return undefined;

@@ -17,7 +17,7 @@ import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction } from '../../ui/notify';
 import { withViewProgress } from '../../ui/progress';
-import { confirm, pickOne, runPromptSteps, type Choice, type TextStep } from '../../ui/questions/ask';
+import { confirm, pickIfSeveral, runPromptSteps, type Choice, type TextStep } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import type { ConsumerPrompts } from '../consumers/consumerPrompts';
@@ -182,20 +182,18 @@ async function choosePeer(report: RecoveryReport, streams: readonly string[] | u
   const hostsSelectedStream = (server: string) =>
     streams === undefined || selectedPeers.some((peer) => peer.server === server);
   const offline = report.servers.filter(({ name, online }) => !online && hostsSelectedStream(name));
-  const [firstOffline] = offline;
-  if (firstOffline === undefined) {
+  if (offline.length === 0) {
     const text = report.servers.every(({ online }) => online)
       ? t('All servers of {0} are online. Stop a server before you remove it.', report.context)
       : t('No offline server in {0} hosts the selected streams. Stop a server before you remove it.', report.context);
     throw new BackupError('notSupported', text);
   }
-  if (offline.length === 1) return firstOffline.name;
   const choices = offline.map(({ name, offlineSince }) => ({
     label: name,
     value: name,
     description: offlineSince === undefined ? t('offline') : t('offline since {0}', offlineSince),
   }));
-  return await pickOne(t('Remove a peer from {0}', report.context), t('Which server?'), choices);
+  return await pickIfSeveral(t('Remove a peer from {0}', report.context), t('Which server?'), choices);
 }
 
 /** Prompts for the scope: the streams from which the server can be removed without loss, or the whole cluster. */
@@ -221,7 +219,7 @@ async function chooseRemovalScope(report: RecoveryReport, peer: string): Promise
       value: 'all',
     },
   ];
-  return await pickOne(
+  return await pickIfSeveral(
     t('{0} is offline', peer),
     t('What do you want to do?'),
     removable.length === 0 ? choices.slice(1) : choices,

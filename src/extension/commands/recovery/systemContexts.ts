@@ -24,7 +24,7 @@ export class SystemContexts {
   /** Prompts for a system context, and saves it only if it reaches the same servers. */
   async choose(context: string): Promise<string | undefined> {
     const title = t('Choose the system context for {0}', context);
-    const system = await this.contexts.chooseContextToConnect(undefined, title);
+    const system = await this.contexts.chooseSystemContext(context, title);
     if (system === undefined) return undefined;
     await this.verify(context, system);
     await this.services.settings.setSystemContext(context, system);

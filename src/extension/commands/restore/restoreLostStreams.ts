@@ -20,7 +20,7 @@ import { summarizeJudgement } from '../../ui/describeFindings';
 import { formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, createStepActions, hideDataLossAlarm, type Notifier } from '../../ui/notify';
-import { confirm } from '../../ui/questions/ask';
+import { confirm, hasOnlyChoice } from '../../ui/questions/ask';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { RowCommand } from '../options/command';
 import { getSingleContext } from '../options/selection';
@@ -39,9 +39,9 @@ export function createRestoreLostStreamsCommand(
   restores: RestorePrompts,
 ): RowCommand {
   return async (selection) => {
-    const [affected, ...others] = services.losses.listContexts();
-    const known = getSingleContext(selection) ?? (others.length === 0 ? affected : undefined);
-    const context = await contexts.chooseContextToConnect(known, t('Restore lost streams'), undefined, affected);
+    const affected = services.losses.listContexts();
+    const known = getSingleContext(selection) ?? (hasOnlyChoice(affected) ? affected[0] : undefined);
+    const context = await contexts.chooseContextToConnect(known, t('Restore lost streams'), undefined, affected[0]);
     const step = selection.step?.kind === 'repair' ? selection.step : undefined;
     if (context === undefined) return;
     if (services.losses.of(context).size > 0) await hideDataLossAlarm();

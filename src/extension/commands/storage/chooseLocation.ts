@@ -1,6 +1,6 @@
 import { readLocations } from '../../services/storage/locationSetting';
 import { t } from '../../ui/l10n';
-import { pickOne } from '../../ui/questions/ask';
+import { pickIfSeveral } from '../../ui/questions/ask';
 
 interface LocationQuestion<Local> {
   /** Label of the item for local folders. */
@@ -27,9 +27,8 @@ export async function chooseLocation<Local>(
     ...[...folders, ...readLocations().map(({ url }) => url)].map((value) => ({ label: value, value })),
     ...(browse === undefined ? [] : [{ label: t('Choose a Folder…'), value: null }]),
   ];
-  if (others.length === 0) return await chooseLocal();
   const choices = [{ label: localLabel, value: '' }, ...others];
-  const chosen = await pickOne<string | null>(t('Backup Location'), question, choices, current);
+  const chosen = await pickIfSeveral<string | null>(t('Backup Location'), question, choices, current);
   if (chosen === null) return await browse?.();
   return chosen === '' ? await chooseLocal() : chosen;
 }

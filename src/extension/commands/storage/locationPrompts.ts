@@ -9,7 +9,7 @@ import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, type NotificationAction } from '../../ui/notify';
 import { withCancelableIndicator } from '../../ui/progress';
-import { confirm, pickOne, runPromptSteps } from '../../ui/questions/ask';
+import { confirm, pickIfSeveral, pickOne, runPromptSteps } from '../../ui/questions/ask';
 import { endBackNavigation } from '../../ui/questions/backNavigation';
 import { chooseFolder, showModal } from '../../ui/questions/dialogs';
 import type { Selection } from '../options/selection';
@@ -165,8 +165,6 @@ async function confirmProgram(url: string, command: string): Promise<boolean> {
 /** Returns the location of the selected row, or the only location, or prompts for one. */
 async function chooseRemoteLocation({ paths }: Selection, question: string): Promise<RemoteLocation | undefined> {
   const selected = findLocation(paths[0] ?? '');
-  const locations = readLocations();
-  if (selected !== undefined || locations.length === 1) return selected ?? locations[0];
-  const choices = locations.map((location) => ({ label: location.url, value: location }));
-  return await pickOne(t('Backup Location'), question, choices);
+  const choices = readLocations().map((location) => ({ label: location.url, value: location }));
+  return selected ?? (await pickIfSeveral(t('Backup Location'), question, choices));
 }

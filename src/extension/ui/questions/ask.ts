@@ -7,7 +7,8 @@ import {
   rememberAnswer,
 } from './backNavigation';
 import { showModal } from './dialogs';
-import { showStep, type Choices, type Step, type TextStep } from './inputs';
+import { showStep, type Choice, type Choices, type Step, type TextStep } from './inputs';
+import { isRowLost } from './lostRow';
 
 export type { Choice, PickStep, Step, TextStep } from './inputs';
 
@@ -74,6 +75,21 @@ export async function pickOne<T>(
   let chosen: T | undefined;
   await runPromptSteps(title, () => [{ kind: 'pick', prompt, choices, active, apply: (value: T) => (chosen = value) }]);
   return chosen;
+}
+
+/** Returns whether a list needs no prompt, because it has one choice and the command has not lost its row. */
+export function hasOnlyChoice(choices: readonly unknown[]): boolean {
+  return choices.length === 1 && !isRowLost();
+}
+
+/** Returns the only choice, or else prompts like {@link pickOne}. */
+export async function pickIfSeveral<T>(
+  title: string,
+  prompt: string,
+  choices: readonly Choice<T>[],
+  active?: T,
+): Promise<T | undefined> {
+  return hasOnlyChoice(choices) ? choices[0]?.value : await pickOne(title, prompt, choices, active);
 }
 
 /** Prompts the user to select any number of items. Returns undefined if the user cancels or selects none. */

@@ -8,6 +8,7 @@ import {
   type QuickPickItem,
 } from 'vscode';
 import { showUnrecordedOpenDialog, sanitizeItem } from './dialogs';
+import { explainLostRow } from './lostRow';
 import { withLocalTimes } from '../format';
 import { t } from '../l10n';
 import { sanitizeLine } from '../sanitize';
@@ -148,7 +149,7 @@ async function showQuickPick<T>(
     return applySelection(step, replayedChoices);
   const picker = window.createQuickPick<Choice<T>>();
   Object.assign(picker, buildCommonInputProperties(position), {
-    placeholder: sanitizeLine(withLocalTimes(step.prompt)),
+    placeholder: sanitizeLine(withLocalTimes(explainLostRow(step.prompt))),
     matchOnDescription: true,
     matchOnDetail: true,
     canSelectMany: step.kind === 'tick',

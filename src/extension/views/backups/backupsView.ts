@@ -36,23 +36,12 @@ export function createBackupsView(sets: BackupSets, entryLists: EntryLists, cont
   const owned = new Disposables();
   const tree = owned.add(createBackupsTree(sets, entryLists, contexts));
   const view = owned.add(createRowView(viewIds.backups, tree));
-  const update = () => (view.visible ? void tree.reload() : tree.redraw());
+  const update = () => tree.redraw();
   owned.add(sets.onDidChange(update));
   owned.add(contexts.onDidChange(update));
-  owned.add(onDidChangeDisposableContexts(() => tree.redraw()));
+  owned.add(onDidChangeDisposableContexts(update));
   owned.add(workspace.onDidGrantWorkspaceTrust(update));
   owned.add(view.onDidChangeVisibility(({ visible }) => visible && sets.refresh()));
-  // Never mark folder and group rows as collapsed: their contents are listed anyway, and VS Code can reveal only rows
-  // that it has received.
-  owned.add(view.onDidCollapseElement(({ element }) => (element.isCollapsed = !isAlwaysListed(element))));
-  owned.add(
-    view.onDidExpandElement(({ element }) => {
-      if (!element.isCollapsed) return;
-      // VS Code shows its cached children, which were not refreshed while the row was collapsed.
-      element.isCollapsed = false;
-      void tree.reload();
-    }),
-  );
   // A full refresh clears the selection, so do not interrupt a multiple selection just to update ages.
   const timer = setInterval(() => view.visible && tree.selected.length <= 1 && sets.refresh(), refreshIntervalMs);
   owned.add({ dispose: () => clearInterval(timer) });
@@ -195,12 +184,16 @@ class BackupsTree extends RowTree {
     super(roots);
   }
 
-  override async getChildren(row?: Row): Promise<Row[]> {
-    const rows = await super.getChildren(row);
-    // Add the entries here and not in the stream's row, so that a reload never waits for an archive to be read.
+  override handleCollapse(row: Row): void {
+    // The contents of folders and groups are listed anyway, and VS Code can reveal only rows that it has received.
+    if (!isAlwaysListed(row)) super.handleCollapse(row);
+  }
+
+  override async listChildren(row: Row): Promise<readonly Row[]> {
+    const rows = await super.listChildren(row);
     const entriesRow = row instanceof StreamWithDataRow && this.entryLists && row.createEntriesRow(this.entryLists);
     if (entriesRow) return [entriesRow, ...rows];
-    if (row?.source === undefined || rows.length <= maxRowsInOneStep) return rows;
+    if (row.source === undefined || rows.length <= maxRowsInOneStep) return rows;
     const { id } = row.item();
     if (this.expandedItemIds.has(id)) return rows;
     this.expandedItemIds.add(id);

@@ -15,6 +15,7 @@ import { ShowMoreRow } from './showMoreRow';
 /** The keys or objects of a bucket. A live bucket is listed again only on request, and is marked when it changes. */
 export class EntriesRow extends Row implements EntryListTarget {
   override readonly entryList: EntryListTarget = this;
+  override readonly isSlowToLoad = true;
   private readonly id: string;
 
   /**
@@ -144,7 +145,6 @@ export class EntriesRow extends Row implements EntryListTarget {
     return hasKeys ? t('No keys match the filter') : t('No objects match the filter');
   }
 
-  /** Loads the children before VS Code is notified, so that it keeps showing the old ones until then. */
   private async reloadChildren(): Promise<void> {
     this.clearChildren();
     await this.children();

@@ -19,9 +19,10 @@ import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { maxUsageRatio } from '../../ui/texts/describeAccount';
 import { formatBackupAge } from '../../ui/texts/formatBackupAge';
+import { maxIndividualRedraws } from '../findChangedRows';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
-import { maxIndividualRedraws, type RowServices } from './rowServices';
+import type { RowServices } from './rowServices';
 import { StreamRow } from './streamRow';
 import { buildAccountTooltip } from './tooltips';
 

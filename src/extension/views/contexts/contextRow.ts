@@ -24,13 +24,14 @@ import {
 } from '../../ui/texts/scheduleText';
 import { buildTooltip, type TooltipLine } from '../buildTooltip';
 import { dataLossIcon, DataLossRow } from '../dataLossRow';
+import { maxIndividualRedraws } from '../findChangedRows';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { ResolveOperationRow } from '../resolveOperationRow';
 import { Row } from '../row';
 import { AccountRows } from './accountRows';
 import { closedMark, createMarkUri, labelOfMark } from './decorations';
 import { ConfigurationFilesRow } from './filesRow';
-import { maxIndividualRedraws, type RowServices } from './rowServices';
+import type { RowServices } from './rowServices';
 import type { StreamRow } from './streamRow';
 
 const maxMissingNames = 20;
@@ -39,6 +40,7 @@ const warningIcon = new ThemeIcon('warning', new ThemeColor('list.warningForegro
 /** A context, with its account and streams as children. The same object is reused as long as the context exists. */
 export class ContextRow extends Row {
   override readonly context: string;
+  override readonly isSlowToLoad = true;
   selected = false;
   /** Whether the row is empty because the connection failed or a protected context has not been connected yet. */
   lacksConnection = false;

@@ -8,6 +8,8 @@ import type { LiveUpdates } from '../../services/contexts/liveUpdates';
 import { Disposables } from '../../services/disposables';
 import type { RefreshRequest, RefreshRequests } from '../../services/refreshRequests';
 import { createCommandTarget } from '../../ui/commandTarget';
+import { withViewProgress } from '../../ui/progress';
+import { maxIndividualRedraws } from '../findChangedRows';
 import type { Row } from '../row';
 import { createRowView, RowTree } from '../rowTree';
 import { ContextRow } from './contextRow';
@@ -16,7 +18,7 @@ import { registerMarkDecorations } from './decorations';
 import { ExpandedRowTracker, type UpdateContext } from './expandedRowTracker';
 import { FileOnlyRow } from './filesRow';
 import { previewSelectedStream } from './previewSelectedStream';
-import { maxIndividualRedraws, type ContextsViewServices } from './rowServices';
+import type { ContextsViewServices } from './rowServices';
 
 /** The tree of the Contexts view, which service events keep up to date. */
 export class ContextsTree extends RowTree {
@@ -47,6 +49,12 @@ export class ContextsTree extends RowTree {
 
   async findContextRow(context: string): Promise<Row | undefined> {
     return (await this.loadContextRows()).find((row) => row.context === context);
+  }
+
+  override async listChildren(row: Row): Promise<readonly Row[]> {
+    // VS Code shows no progress while it still has the earlier rows.
+    const isReloading = row instanceof ContextRow && !row.isLoaded && row.rendering.children !== undefined;
+    return await (isReloading ? withViewProgress(viewIds.contexts, () => row.children()) : row.children());
   }
 
   override dispose(): void {
@@ -181,6 +189,8 @@ export function createContextsView(
   );
   const reveal = async (context: string) => {
     for (let attempt = 0; attempt < maxRevealAttempts && !openRows.isExpanded(context); attempt += 1) {
+      // VS Code can reveal only a row that has been announced.
+      await tree.reload();
       const row = await tree.findContextRow(context);
       if (row !== undefined) await view.reveal(row, { expand: true, select: false }).then(undefined, () => undefined);
     }

@@ -7,9 +7,6 @@ import type { Operations } from '../../services/runs/operations';
 import type { Schedules } from '../../services/schedules/schedules';
 import type { Row } from '../row';
 
-/** Maximum number of rows to render individually. If more have changed, the entire context is rendered. */
-export const maxIndividualRedraws = 50;
-
 /** Services that the rows of the Contexts view query. */
 export interface ContextsViewServices {
   connections: Connections;

@@ -37,6 +37,10 @@ export class DetailRow extends Row {
     return this.detail.sentences;
   }
 
+  protected override appearance(item?: TreeItem): string {
+    return [super.appearance(item), ...this.accessibleDetails()].join('\n');
+  }
+
   override tooltip(): MarkdownString {
     return buildTooltip(this.detail.label, [], ...this.detail.sentences.map((text) => ({ text, icon: 'info' })));
   }

@@ -3,10 +3,9 @@ import { shownNotifications } from '../notifications';
 import { inputTimeoutMs } from '../vscodeWindow';
 
 /**
- * Runs commands on tree rows. When a row is refreshed, VS Code discards its children until the window requests them
- * again, and views with live updates can refresh at any time. A command invoked in that interval receives no row, does
- * nothing and asks the user to try again. This class retries as a user would, but only once, so a view that refreshes
- * constantly still fails its test.
+ * Runs commands on tree rows. When a row changes, VS Code discards its children until the window requests them again. A
+ * command invoked in that interval receives no row, and shows its picker or asks the user to try again. This class
+ * retries as a user would, but only once, so a view that refreshes constantly still fails its test.
  */
 export class RowCommands {
   private invocationCount = 0;
@@ -30,12 +29,16 @@ export class RowCommands {
   }
 
   private async retryIfPrompted(invocationId: number, action: () => Promise<void>): Promise<void> {
-    const retryPrompt = shownNotifications(this.page).filter({ hasText: 'VS Code lost the selection' }).first();
-    await retryPrompt.waitFor({ timeout: inputTimeoutMs });
+    const notification = shownNotifications(this.page).filter({ hasText: 'VS Code lost the selection' });
+    const picker = this.page.locator('.quick-input-widget:visible').getByPlaceholder('VS Code lost the selection');
+    await notification.or(picker).first().waitFor({ timeout: inputTimeoutMs });
     if (invocationId !== this.invocationCount) return;
     console.log('Retrying a command because VS Code lost the selected row');
-    await retryPrompt.hover();
-    await retryPrompt.getByRole('button', { name: 'Clear Notification' }).click();
+    if (await picker.isVisible()) await picker.press('Escape');
+    else {
+      await notification.first().hover();
+      await notification.first().getByRole('button', { name: 'Clear Notification' }).click();
+    }
     if (invocationId === this.invocationCount) await action();
   }
 }
