@@ -1,4 +1,4 @@
-import { canHaveTimeOfDay, computeNextBackup, isTimeOfDay, type BackupSchedule } from '../../../engine';
+import { canHaveTimeOfDay, isTimeOfDay, predictFollowingBackup, type BackupSchedule } from '../../../engine';
 import type { Services } from '../../createServices';
 import {
   isRetentionRule,
@@ -111,7 +111,7 @@ function confirmSchedule(state: ScheduleState, notifier: Notifier): void {
       : t(
           'Backups of {0} are scheduled, with a run now and the next at {1}.',
           context,
-          formatDueTime(computeNextBackup(state, now, undefined, now).due),
+          formatDueTime(predictFollowingBackup(state, now)),
         );
   const storage = isEncrypted
     ? t('They are encrypted and saved in {0}.', directory)

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { computeNextBackup } from '../../../../src/engine/jobs/unattended/schedule/nextBackup';
+import { computeNextBackup, predictFollowingBackup } from '../../../../src/engine/jobs/unattended/schedule/nextBackup';
 
 const hour = 3_600_000;
 const now = 1000 * hour;
@@ -32,6 +32,16 @@ describe('computeNextBackup', () => {
 
   it('is not postponed by an attempt dated in the future', () => {
     assert.deepEqual(computeNextBackup({ hours: 6 }, undefined, { ended: 2 * now, failures: 1 }, now), { due: 0 });
+  });
+
+  it('is 15 minutes after a first run that failed or was incomplete, even if an earlier backup is recent', () => {
+    for (const outcome of [{ failures: 1 }, { failures: 0, incomplete: 1 }])
+      assert.equal(computeNextBackup({ hours: 24 }, now - hour, { ended: now, ...outcome }, now).due, now + hour / 4);
+  });
+
+  it('is announced no earlier than 15 minutes after a run that precedes its time of day', () => {
+    const start = new Date(2026, 10, 23, 2, 25).getTime();
+    assert.equal(predictFollowingBackup({ hours: 24, timeOfDay: '02:30' }, start), start + hour / 4);
   });
 
   it('is overdue one hour after it was due, even while a retry is pending', () => {

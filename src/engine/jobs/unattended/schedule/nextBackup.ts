@@ -75,7 +75,15 @@ export function computeNextBackup(
   if (attempt === undefined || attempt.ended > now || attempt.ended < (lastBackupTime ?? 0)) return { due, ...overdue };
   const backoffMs = (attempt.incomplete ?? 0) > 1 ? Infinity : minRetryDelayMs * 2 ** Math.max(0, attempt.failures - 1);
   const retryDelayMs = Math.max(minRetryDelayMs, Math.min(backoffMs, computeDueTime(attempt.ended) - attempt.ended));
-  return { due: Math.max(due, attempt.ended + retryDelayMs), attempt, ...overdue };
+  const retry = attempt.ended + retryDelayMs;
+  // The first run of a schedule does not wait for the interval after an earlier backup, so neither does its retry.
+  const hasFailed = attempt.failures > 0 || (attempt.incomplete ?? 0) > 0;
+  return { due: hasFailed ? retry : Math.max(due, retry), attempt, ...overdue };
+}
+
+/** Returns when the backup is due that follows a successful one at `now`, in milliseconds since the epoch. */
+export function predictFollowingBackup(schedule: Pick<BackupSchedule, 'hours' | 'timeOfDay'>, now: number): number {
+  return computeNextBackup(schedule, now, { ended: now, failures: 0 }, now).due;
 }
 
 /** Returns whether a value is a 24-hour time such as `02:30`. */
