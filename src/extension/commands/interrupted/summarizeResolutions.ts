@@ -1,4 +1,5 @@
 import {
+  afterReview,
   assessResolution,
   joinRestores,
   needsAttention,
@@ -30,7 +31,7 @@ export function summarizeResolutions(
   });
   const judgement = {
     status: parts.find(({ status }) => status !== 'ok')?.status ?? 'ok',
-    findings: parts.flatMap(({ findings }) => findings),
+    findings: afterReview(parts.flatMap(({ findings }) => findings)),
   };
   const resolvedCount = results.filter(({ isResolved }) => isResolved).length;
   const only = parts.length === 1 ? parts[0] : undefined;

@@ -66,7 +66,7 @@ async function reviewRepair(
     const found = await transfers.run(context, { title }, (target, ctx) =>
       compareWithBackups({ ...request, ...target }, ctx),
     );
-    await losses.check(context);
+    if ((await losses.check(context)).length === 0) await notifier.closeDataLossAlarm(context);
     return found;
   };
   const comparison = await compare(false);

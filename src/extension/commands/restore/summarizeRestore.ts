@@ -9,10 +9,18 @@ import {
   type RestoreResult,
 } from '../../../engine';
 import { buildHeadline, countProblems, describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
-import { countMerged, countOf, formatStreamCount, formatStreamNameOrCount, joinWithAnd } from '../../ui/format';
+import {
+  countMerged,
+  countOf,
+  formatStreamCount,
+  formatStreamNameOrCount,
+  joinFirstStreams,
+  joinWithAnd,
+} from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { splitSentences, withoutFinalPeriod } from '../../ui/shortenNotification';
 
+const maxNames = 3;
 const groupableKinds: readonly Finding['kind'][] = ['canceled', 'replacedEmpty', 'replaced'];
 
 /**
@@ -75,6 +83,7 @@ export function summarizeRestore(
   // A merge keeps the existing messages, so their safety backups matter less.
   const isMerge = !setAside && streamsOf('merged').length > 0;
   const details = [
+    describeUnsavedOriginals(result),
     ...notesOf(),
     ...(isMerge ? [match, ...notesOf('merged')] : [...originals, match]),
     ...notesOf('clients'),
@@ -92,6 +101,15 @@ export function summarizeRestore(
       ? joinSentences([t('{0}; now restart the clients.', withoutFinalPeriod(first)), ...rest])
       : reported;
   return { text, headline, needsAttention: needsAttention(assessment) };
+}
+
+/** Names the streams that were replaced without a safety backup, if there are several. Each also has its own finding. */
+function describeUnsavedOriginals({ streams }: RestoreResult): string | undefined {
+  const names = streams.flatMap(({ restoredAs, replaced }) =>
+    replaced?.now === 'replaced' && !replaced.savedIn && !replaced.wasEmpty ? restoredAs : [],
+  );
+  if (names.length < 2) return undefined;
+  return t('The original streams {0} were deleted without a safety backup.', joinFirstStreams(names, maxNames));
 }
 
 /** Adds the streams that are back in their previous state to the sentence about a failure. */
