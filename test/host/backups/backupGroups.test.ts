@@ -39,6 +39,9 @@ describe('the context groups among the rows of the Backups view', () => {
     const undoPath = [/^prod/, /^Exported files/, /^Previous configurations/];
     assert.match((await read(...undoPath)).join(), /^Before 2026-11-2\d \d\d:\d\d:00$/);
     assert.deepEqual(await read(...undoPath, /^Before/), ['stream_A.json']);
+    writeFileSync(join(context, 'config', 'payments.json'), '{"name":"PAYMENTS","subjects":["payments"]}');
+    await eventually(async () => assert.deepEqual(await read(/^prod/), ['Exported files | 3 streams']));
+    assert.ok((await read(/^prod/, /^Exported files/)).includes('payments.json'));
     rmSync(join(context, 'config'), { recursive: true });
     await eventually(async () => assert.deepEqual(await read(/^prod/), ['Previous configurations | 1']));
   });

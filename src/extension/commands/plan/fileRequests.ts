@@ -30,7 +30,10 @@ type Source = Pick<FileScope, 'source' | 'streams'>;
 /** Turns a click or a command into the request for a diff or a plan, so that every way to start them acts alike. */
 export class FileRequests {
   constructor(
-    private readonly services: Pick<Services, 'configurationFolders' | 'fileContexts' | 'backupSets' | 'comparisons'>,
+    private readonly services: Pick<
+      Services,
+      'configurationFolders' | 'fileContexts' | 'backupSets' | 'comparisons' | 'drift'
+    >,
     private readonly targets: TargetPrompts,
     private readonly matches: ContextMatchPrompts,
   ) {}
@@ -94,6 +97,8 @@ export class FileRequests {
         ...(streams && { streams: streams.map(({ name }) => name) }),
       }));
     const context = getSingleContext(selection);
+    const consumerFile = purpose === 'apply' ? this.findConsumerFile(selection) : undefined;
+    if (consumerFile !== undefined) return [consumerFile];
     const active = context === undefined && !isRowLost() ? findActiveConfigurationFile() : undefined;
     if (active !== undefined) return [{ source: active }];
     if (context !== undefined && !(await this.matches.matchUnmapped(context))) return [];
@@ -101,6 +106,14 @@ export class FileRequests {
     const streams = selection.contexts[0]?.streams;
     const paths = await chooseConfiguration(this.services, context, question, purpose === 'diff');
     return paths.map((source) => ({ source, ...(streams && { streams }) }));
+  }
+
+  /** Returns the file from which the selected consumer differs, so that an apply leaves out the other files of its stream. */
+  private findConsumerFile({ contexts: [selected], consumer }: Selection): Source | undefined {
+    const [stream] = selected?.streams ?? [];
+    if (selected === undefined || stream === undefined || consumer === undefined) return undefined;
+    const state = this.services.drift.of(selected.context, { stream, consumer });
+    return state?.kind === 'differs' ? { source: state.file, streams: [stream] } : undefined;
   }
 
   /** Omits a context's folders that have no files yet, because an empty source is an error. */

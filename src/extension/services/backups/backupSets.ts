@@ -24,6 +24,7 @@ import type { RefreshRequests } from '../refreshRequests';
 import { createRemoteFolderError, type Settings } from '../settings';
 import { findLocationSettingProblem } from '../storage/locationSetting';
 import { BackupConditions, streamLocationOf } from './conditions';
+import { ExportedFiles } from './exportedFiles';
 import {
   compareListedBackups,
   firstProblemOf,
@@ -79,6 +80,7 @@ export class BackupSets implements Disposable {
   private readonly problemsByPath = new Map<string, string>();
   /** Paths of backups that had a problem and must be inspected again, because the problem may have been fixed. */
   private readonly pendingRechecks = new Set<string>();
+  private readonly exportedFiles = new ExportedFiles();
   private readonly recheckRunner = new CoalescingRunner();
   /** Cached contents of intact sets that were inspected. An entry is valid while the set's files are unchanged. */
   private readonly contents = new WeakMap<SetChanges, BackupSource>();
@@ -385,6 +387,8 @@ export class BackupSets implements Disposable {
     }
     if (!traitsOf(path).isOnDisk) return { ...found, time: 0, condition };
     const listed = { ...found, time: await readModifiedTime(path), condition };
+    if (kind === 'configurationFolder' && basename(path) === 'config')
+      return { ...listed, otherConfigurations: await this.exportedFiles.listOthers(path) };
     if (kind !== 'streamFolder') return listed;
     const { source, conditions } = await this.inspect(path);
     const [stream] = source.streams;

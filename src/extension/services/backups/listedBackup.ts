@@ -4,7 +4,8 @@ import {
   type FoundBackup,
   type SetChanges,
   type SetDrills,
-  type SourceStream,
+  type SourceConfiguration,
+  SourceStream,
 } from '../../../engine';
 import { t } from '../../ui/l10n';
 import type { Condition } from './verifications';
@@ -33,6 +34,8 @@ export type ListedBackup = FoundBackup & {
   added?: number;
   /** For a set, its recorded drill outcomes. Absent if there are none. */
   drills?: SetDrills;
+  /** For a folder of exported files, the configurations that its counts omit, because their files have other names. */
+  otherConfigurations?: readonly SourceConfiguration[];
   /** For a `streamFolder`, the stream that its files describe. */
   stream?: SourceStream;
   /** Set for a `streamFolder` that has only the values that a restore of keys or objects overwrote. */

@@ -49,6 +49,8 @@ export interface DriftReport {
   states: ReadonlyMap<string, DriftState>;
   /** Files whose stream or consumer does not exist on the server. Streams come before their consumers. */
   onlyInFiles: readonly SourceConfiguration[];
+  /** Names of the consumers that differ from their file, have an unusable one, or exist only there, by stream. */
+  driftingConsumers: ReadonlyMap<string, readonly string[]>;
   /** Paths of the files that could not be compared, as for a stream that does not reply, keyed by {@link entityKey}. */
   uncompared: ReadonlyMap<string, string>;
   problems: readonly ConfigurationProblem[];
@@ -94,12 +96,12 @@ export async function compareDrift(
     (stream) => live.missing.has(stream) || (live.streams.has(stream) && !live.consumers.has(stream)),
   ).length;
   const states = new Map<string, DriftState>();
+  const drifting: EntityName[] = [];
   for (const { name, config } of liveConfigurations(live)) {
     if (isExcludedConsumer(name, exclusion)) continue;
-    states.set(
-      entityKey(name),
-      computeDriftState(name, config, files.get(entityKey(name)) ?? [], { live, folders, cache }),
-    );
+    const state = computeDriftState(name, config, files.get(entityKey(name)) ?? [], { live, folders, cache });
+    states.set(entityKey(name), state);
+    if (state.kind === 'differs' || state.kind === 'unreadable') drifting.push(name);
     await yielder.yieldIfDue();
   }
   const firstFilePerKey = [...files.values()].flatMap(([first]) => first ?? []);
@@ -111,12 +113,18 @@ export async function compareDrift(
   return {
     states,
     onlyInFiles,
+    driftingConsumers: groupConsumersByStream([...drifting, ...onlyInFiles]),
     uncompared: new Map(uncompared.map((each) => [entityKey(each), each.file])),
     problems,
     streamsWithFiles,
     unlistedStreamCount,
     folders: folders.map(({ folder }) => folder),
   };
+}
+
+function groupConsumersByStream(names: readonly EntityName[]): Map<string, string[]> {
+  const groups = [...Map.groupBy(names, ({ stream }) => stream)];
+  return new Map(groups.map(([stream, group]) => [stream, group.flatMap(({ consumer }) => consumer ?? [])]));
 }
 
 function* liveConfigurations({ streams, consumers }: LiveListing): Generator<{ name: EntityName; config: JsonObject }> {

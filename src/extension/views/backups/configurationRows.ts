@@ -1,9 +1,11 @@
+import { stat } from 'node:fs/promises';
 import type { MarkdownString, TreeItem } from 'vscode';
 import {
   formatChangedValues,
   listConfigurationFiles,
   readUndoRecord,
   type BackupError,
+  type SourceConfiguration,
   type StreamFile,
   type UndoRecord,
 } from '../../../engine';
@@ -45,7 +47,7 @@ export class ConfigurationFolderRow extends Row {
     const item = {
       id: `configuration:${path}`,
       label: this.label,
-      description: this.parent?.isGroup ? countOf(this.folder.streams, 'stream') : t('configuration'),
+      description: this.parent?.isGroup ? countOf(this.count('stream'), 'stream') : t('configuration'),
       icon: icons.configurationFiles,
       contextValue: this.opened ? 'configuration opened' : 'configuration',
       open: 'collapsed' as const,
@@ -63,7 +65,7 @@ export class ConfigurationFolderRow extends Row {
   }
 
   protected override async load(): Promise<Row[]> {
-    const files = await loadFileRows(this, this.path);
+    const files = await loadFileRows(this, this.path, this.folder.otherConfigurations);
     return this.undo === undefined ? files : [new UndoFolderRow(this, this.undo), ...files];
   }
 
@@ -75,10 +77,15 @@ export class ConfigurationFolderRow extends Row {
     return this.parent?.isGroup ? t('Exported files') : nameOfConfigurationFolder(this.path);
   }
 
+  private count(kind: SourceConfiguration['kind']): number {
+    const { streams, consumers, otherConfigurations = [] } = this.folder;
+    return (kind === 'stream' ? streams : consumers) + otherConfigurations.filter((each) => each.kind === kind).length;
+  }
+
   /** Summary of the contents, such as `4 streams, 6 consumers`. */
   private get contentSummary(): string {
-    const { streams, consumers } = this.folder;
-    const count = countOf(streams, 'stream');
+    const consumers = this.count('consumer');
+    const count = countOf(this.count('stream'), 'stream');
     const text = this.parent?.isGroup ? count : t('configuration of {0}', count);
     return consumers === 0 ? text : `${text}, ${countOf(consumers, 'consumer')}`;
   }
@@ -227,8 +234,13 @@ class SavedConfigurationRow extends Row {
   }
 }
 
-async function loadFileRows(parent: Row, folder: string): Promise<Row[]> {
-  const files = await listConfigurationFiles(folder);
+async function loadFileRows(parent: Row, folder: string, others: readonly SourceConfiguration[] = []): Promise<Row[]> {
+  const otherFiles = await inParallel([...Map.groupBy(others, ({ file }) => file)], 16, async ([path, defined]) => {
+    const kind = defined.some((each) => each.kind === 'stream') ? 'streamConfiguration' : 'consumerConfiguration';
+    const bytes = (await stat(path).catch(() => undefined))?.size;
+    return { path, kind, ...(bytes !== undefined && { bytes }) } satisfies StreamFile;
+  });
+  const files = [...(await listConfigurationFiles(folder)), ...otherFiles];
   if (files.length === 0) return [new InfoRow(parent, t('No configuration files'))];
   return files.map((file) => new ConfigurationFileRow(parent, file));
 }

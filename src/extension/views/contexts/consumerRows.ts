@@ -124,7 +124,8 @@ class ConsumerRow extends Row {
     item.command = { command: 'vscode.open', title: t('Show Details'), arguments: [details] };
     const kind = this.info.config.durable_name === undefined ? 'ephemeral' : 'durable';
     item.contextValue = `consumer ${kind}${isClustered(this.info) ? ' clustered' : ''}`;
-    if (this.drift?.kind === 'withoutFile') item.contextValue = `${item.contextValue} withoutFile`;
+    const driftMark = driftMarkOf(this.drift);
+    if (driftMark !== undefined) item.contextValue = `${item.contextValue} ${driftMark.kind}`;
     if (mark !== undefined) item.resourceUri = createMarkUri(mark, item.id);
     return item;
   }
@@ -137,7 +138,7 @@ class ConsumerRow extends Row {
     const { drift } = this;
     return buildConsumerTooltip(this.info, {
       changes: formatDriftLines('consumer', drift),
-      notes: [this.findReplicaProblem(), driftNoteOf(drift, t('Export Configuration is in the menu of its stream.'))],
+      notes: [this.findReplicaProblem(), driftNoteOf(drift)],
     });
   }
 

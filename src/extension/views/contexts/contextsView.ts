@@ -16,7 +16,6 @@ import { ContextRow } from './contextRow';
 import { createContextsBadge } from './contextsBadge';
 import { registerMarkDecorations } from './decorations';
 import { ExpandedRowTracker, type UpdateContext } from './expandedRowTracker';
-import { FileOnlyRow } from './filesRow';
 import { previewSelectedStream } from './previewSelectedStream';
 import type { ContextsViewServices } from './rowServices';
 
@@ -35,7 +34,7 @@ export class ContextsTree extends RowTree {
     if (operations) this.listeners.add(operations.onDidChangeClosedStreams((context) => this.redrawContext(context)));
     if (losses) this.listeners.add(losses.onDidChange((context) => this.redrawContext(context)));
     if (schedules) this.listeners.add(schedules.onDidChange((context) => this.redrawContext(context)));
-    this.listeners.add(drift.onDidChange((change) => void this.handleDriftChange(change)));
+    this.listeners.add(drift.onDidChange((change) => this.handleDriftChange(change)));
     this.listeners.add(lastBackups.onDidChange((change) => this.handleBackupsChange(change)));
     this.listeners.add(contexts.onDidChange((change) => this.handleContextsChange(change)));
     this.listeners.add(connections.guard.onDidChange(() => this.redraw()));
@@ -87,21 +86,13 @@ export class ContextsTree extends RowTree {
   }
 
   /** Renders the rows affected by a drift change, without querying the server. */
-  private async handleDriftChange({ context, names, hasFolderChanged: folder }: DriftChange): Promise<void> {
+  private handleDriftChange({ context, names, hasFolderChanged }: DriftChange): void {
     const row = this.rows.get(context);
     if (row === undefined || !row.isLoaded) return;
-    // A consumer has no row until its stream is expanded.
-    const shown = names.filter(({ stream, consumer }) => consumer === undefined || row.streamRow(stream)?.isLoaded);
-    if (folder || shown.length > maxIndividualRedraws) return this.redraw(row);
+    const streams = new Set(names.map(({ stream }) => stream));
+    if (hasFolderChanged || streams.size > maxIndividualRedraws) return this.redraw(row);
     this.redraw(row.files);
-    for (const { stream, consumer } of shown) {
-      const streamRow = row.streamRow(stream);
-      const consumerRow = consumer === undefined ? undefined : await streamRow?.consumerRow(consumer);
-      // The row of a consumer that exists only in files is added or removed, so render its stream instead.
-      const canRedrawInPlace = consumerRow !== undefined && !(consumerRow instanceof FileOnlyRow);
-      const changed = canRedrawInPlace ? consumerRow : streamRow;
-      if (changed !== undefined) this.redraw(changed);
-    }
+    for (const streamRow of [...streams].flatMap((stream) => row.streamRow(stream) ?? [])) this.redraw(streamRow);
   }
 
   private handleBackupsChange({ context, streams }: LastBackupsChange): void {

@@ -3,7 +3,7 @@ import { FileDecoration, ThemeColor, Uri, window, type Disposable } from 'vscode
 import { describeChange, type ConfigurationKind, type FieldChange, type ReplicaProblemKind } from '../../../engine';
 import { redact } from '../../../engine/helpers';
 import type { DriftState } from '../../services/configuration/contextDrift';
-import { countOf } from '../../ui/format';
+import { countOf, formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { formatFieldValue } from '../../ui/texts/formatFieldValue';
 import type { TooltipLine, TooltipNote } from '../buildTooltip';
@@ -78,6 +78,7 @@ interface DriftMark {
 }
 
 const maxFieldsShown = 6;
+const maxConsumersShown = 5;
 
 /** Returns the decoration for a drift state. Undefined if the state is unknown or matches the file. */
 export function driftMarkOf(state: DriftState | undefined): DriftMark | undefined {
@@ -97,10 +98,17 @@ export function driftMarkOf(state: DriftState | undefined): DriftMark | undefine
   }
 }
 
+/** Returns the decoration of a stream for the drift of its consumers, whose own rows may not be visible. */
+export function consumerDriftMarkOf(consumers: readonly string[] = []): RowMark | undefined {
+  if (consumers.length === 0) return undefined;
+  const text = t('Consumers that do not match their files: {0}.', formatFirstNames(consumers, maxConsumersShown));
+  return { kind: 'differs', text, label: t('consumer drift') };
+}
+
 /** Returns a tooltip note that describes the drift and how to resolve it. */
-export function driftNoteOf(state: DriftState | undefined, ...remarks: string[]): TooltipNote | undefined {
+export function driftNoteOf(state: DriftState | undefined): TooltipNote | undefined {
   const mark = driftMarkOf(state);
-  return mark && { icon: 'git-compare', text: [`${mark.text}.`, nextStepOf(mark), ...remarks].join(' ') };
+  return mark && { icon: 'git-compare', text: `${mark.text}. ${nextStepOf(mark)}` };
 }
 
 export const onlyInFilesMark: DriftMark = {

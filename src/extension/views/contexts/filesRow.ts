@@ -256,7 +256,7 @@ export async function createFileOnlyRows(
 }
 
 /** A file of a stream or consumer that is not on the server. */
-export class FileOnlyRow extends Row {
+class FileOnlyRow extends Row {
   override readonly stream: string;
   override readonly source: string;
   override readonly path: string;

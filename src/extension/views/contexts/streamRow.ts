@@ -23,6 +23,7 @@ import { Row } from '../row';
 import { ConsumerRows } from './consumerRows';
 import {
   closedMark,
+  consumerDriftMarkOf,
   createMarkUri,
   driftMarkOf,
   driftNoteOf,
@@ -107,6 +108,7 @@ export class StreamRow extends Row {
             findStreamReplicaProblem(info),
             overdue,
             driftNoteOf(drift),
+            this.consumerMark && { ...this.consumerMark, icon: 'git-compare' },
           ],
           backup,
         });
@@ -121,12 +123,6 @@ export class StreamRow extends Row {
     const onlyInFiles = this.services.drift.consumersOnlyInFiles(this.context, this.stream);
     const fileRows = await createFileOnlyRows(this, onlyInFiles, this.services);
     return [...(this.childRows?.rows ?? fallbackRows), ...fileRows];
-  }
-
-  /** Returns the row of a consumer, if the consumers have been listed. */
-  async consumerRow(consumer: string): Promise<Row | undefined> {
-    if (!this.isLoaded) return undefined;
-    return (await this.children()).find((row) => row.consumer === consumer);
   }
 
   override clearChildren(): void {
@@ -170,7 +166,9 @@ export class StreamRow extends Row {
     if (isProbeName(this.stream)) return undefined;
     const replicaProblem = findStreamReplicaProblem(this.info);
     // Failures take precedence over drift.
-    return this.closedMark ?? this.createLossMark(backup) ?? replicaProblem ?? driftMarkOf(this.drift);
+    return (
+      this.closedMark ?? this.createLossMark(backup) ?? replicaProblem ?? driftMarkOf(this.drift) ?? this.consumerMark
+    );
   }
 
   private get closedMark(): RowMark | undefined {
@@ -187,6 +185,10 @@ export class StreamRow extends Row {
 
   private get drift() {
     return this.services.drift.of(this.context, { stream: this.stream });
+  }
+
+  private get consumerMark(): RowMark | undefined {
+    return consumerDriftMarkOf(this.services.drift.reportOf(this.context)?.driftingConsumers.get(this.stream));
   }
 
   private get isOverdue(): boolean {

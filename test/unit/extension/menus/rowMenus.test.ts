@@ -24,7 +24,12 @@ const contextValuesByView = {
   [viewIds.contexts]: [
     ...combine(['stream file'], ...['bucket', 'reset', 'left', 'clustered', 'mirror'].map(optional)),
     ...combine(['context'], ['', 'damaged', 'lost', 'outage', 'unfinished'], optional('selected')),
-    ...combine(['consumer durable', 'consumer ephemeral'], optional('clustered'), optional('withoutFile')),
+    ...combine(['consumer durable', 'consumer ephemeral'], optional('clustered'), [
+      '',
+      'withoutFile',
+      'differs',
+      'unreadable',
+    ]),
     ...[
       'stream unanswered',
       'files',
