@@ -529,6 +529,8 @@ export interface PrunedSet {
   /** Total size of the set's files. */
   bytes: number;
   condition: BackupCondition;
+  /** Present if the set's archives are encrypted. */
+  isEncrypted?: true;
   /** `reduce` writes a new set with only `keptStreams`, and then removes this one. */
   action: 'keep' | 'remove' | 'reduce';
   keptStreams?: string[];

@@ -78,7 +78,15 @@ function renderPhases({ context, runbook, offline }: RunbookPage): PageLine[] {
     );
     return lines.length === 0 ? [] : ['', styled('heading', formatPhaseTitle(phase, steps)), ...lines];
   });
-  return [...closed, ...stepLines, ...deleted];
+  const completion = offline === undefined && runbook?.isComplete ? renderCompletion(steps) : [];
+  return [...completion, ...closed, ...stepLines, ...deleted];
+}
+
+function renderCompletion(steps: readonly RunbookStep[]): PageLine[] {
+  const text = steps.every(({ state }) => state === 'done')
+    ? t('The recovery is complete.')
+    : t('The recovery is complete. The remaining steps prepare you for the next failure.');
+  return ['', styled('success', text)];
 }
 
 function renderClosedStreams({ context, closedStreams = [] }: RecoveryReport): PageLine[] {

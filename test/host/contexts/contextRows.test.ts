@@ -8,6 +8,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { eventually } from '../../support/eventually';
 import { assertNoSecret, recognizableCredentials } from '../../support/servers/leaks';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
+import { withApplyMark } from '../../../src/engine/config/fields/marks';
 import { startNatsServer, type NatsServerOptions } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -109,6 +110,18 @@ describe('Contexts tree rows', () => {
     assert.ok(tooltip.includes(`Servers: ${address}\n`), tooltip);
     assert.match(tooltip, /Description: …seed…/);
     assertNoSecret(tooltip, { ...seed, secrets: [...seed.secrets, 'ss/word'] }, 'a tooltip');
+  });
+
+  it('mark the streams and the context of an apply that did not finish', async () => {
+    const { url } = await startServer({});
+    await withClient(url, async (_, jsm) => {
+      await jsm.streams.add(withApplyMark({ name: 'CLOSED', subjects: ['closed'] }, ['subjects']));
+      await jsm.streams.add(withApplyMark({ name: 'OPEN', retention: RetentionPolicy.Interest }, ['retention']));
+    });
+    const tree = openTree({ shop: { url } });
+    assert.deepEqual((await tree.rows('shop')).slice(2), ['CLOSED | rejects publishers', 'OPEN | unfinished apply']);
+    assert.deepEqual(await tree.rows(), ['shop | unfinished apply']);
+    assert.match(await tree.tooltip('shop', 'OPEN'), /temporary values for retention.*apply the same files again/);
   });
 
   it('describe the account and each kind of stream and consumer', async () => {

@@ -165,6 +165,7 @@ function buildSetChoice(set: PrunedSet, subfolder: string, now: number): Choice<
       isKept ? t('kept') : action === 'reduce' ? t('only reduced') : '',
       condition === 'damaged' ? t('damaged') : '',
       condition === 'incomplete' ? t('incomplete') : '',
+      set.isEncrypted && t('encrypted'),
       name,
       context,
       subfolder === '' || subfolder === context ? '' : t('in folder {0}', subfolder),

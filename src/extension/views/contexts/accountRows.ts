@@ -1,6 +1,7 @@
 import { ThemeColor, ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import {
   compareNames,
+  findUnfinishedApply,
   identifyDeployment,
   listClosedStreams,
   toBackupError,
@@ -42,6 +43,8 @@ export class AccountRows {
   hasFirstRows = false;
   /** Describes the streams that lack a server, as of the latest listing. Undefined if there are none. */
   outage: string | undefined;
+  /** Whether the latest listing had a stream that an apply has not finished. */
+  hasUnfinishedApply = false;
   private readonly reader = new AccountReader();
   private account: Row | undefined;
   /** Stream rows by name, in sorted order. */
@@ -163,8 +166,10 @@ export class AccountRows {
     this.services.operations?.recordListing(context, listing);
     void losses?.recordListing(context, listing, { time: this.requestedAt, deployment });
     const outage = describeOutage(counted, closed);
-    if (outage !== this.outage) changed.push(this.parent);
+    const hasUnfinishedApply = listing.streams.some(({ config }) => findUnfinishedApply(config));
+    if (outage !== this.outage || hasUnfinishedApply !== this.hasUnfinishedApply) changed.push(this.parent);
     this.outage = outage;
+    this.hasUnfinishedApply = hasUnfinishedApply;
     if (rows.length === 0 && this.hasClosedStreams !== closed.size > 0) changed.push(this.parent);
     this.hasClosedStreams = closed.size > 0;
     const isSame = rows.length === before.size && rows.every(([name]) => before.has(name));

@@ -84,7 +84,9 @@ export class ContextRow extends Row {
     const { lostCount, outage } = this;
     const running = this.services.operations?.isInProgress(this.context) ? t('operation in progress') : undefined;
     const unfinished = this.closedStreams.size > 0 && !running ? t('unfinished operation') : undefined;
-    const problemIcon = lostCount > 0 ? dataLossIcon : hasWarning || outage || unfinished ? warningIcon : undefined;
+    const apply = this.account?.hasUnfinishedApply ? t('unfinished apply') : undefined;
+    const needsAttention = hasWarning || outage || unfinished || apply;
+    const problemIcon = lostCount > 0 ? dataLossIcon : needsAttention ? warningIcon : undefined;
     // A lock or a broken connection keeps its symbol, in the color of the problem.
     const keepsSymbol = this.protection !== 'none' || rowAppearance.text !== '';
     const symbol = this.protection === 'none' ? rowAppearance.icon.id : 'lock';
@@ -93,7 +95,7 @@ export class ContextRow extends Row {
     // The count of a loss is outdated while the server cannot be read.
     const loss = lostCount > 0 ? state || formatLosses(this.loss.listLost()) : undefined;
     const activity = file && schedule && describeScheduleActivity(schedule);
-    item.description = loss ?? outage ?? (state || unfinished || running || activity || this.describeSetup());
+    item.description = loss ?? outage ?? (state || unfinished || apply || running || activity || this.describeSetup());
     const flags = [
       file === undefined ? 'damaged' : lostCount > 0 ? 'lost' : outage ? 'outage' : unfinished && 'unfinished',
       this.selected && 'selected',
@@ -194,7 +196,7 @@ export class ContextRow extends Row {
     await read.finally(() => {
       // VS Code has only the first rows until a change event makes it fetch them again.
       const hasMoreRows = !this.wasListed && account.hasFirstRows;
-      if (hasMoreRows || account.outage !== undefined) this.services.redraw(this);
+      if (hasMoreRows || account.outage !== undefined || account.hasUnfinishedApply) this.services.redraw(this);
     });
     this.wasListed ||= account.rows.length > 0;
     return [];

@@ -1,5 +1,6 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import {
+  findUnfinishedApply,
   hasLoadingSubject,
   hasPlaceholderSubject,
   isProbeName,
@@ -175,7 +176,9 @@ export class StreamRow extends Row {
     const config = this.info?.config;
     if (config !== undefined && hasLoadingSubject(config)) return loadedMark;
     const isClosed = config === undefined ? this.isFenced : hasPlaceholderSubject(config);
-    return isClosed ? closedMark : undefined;
+    if (isClosed) return closedMark;
+    const apply = config && findUnfinishedApply(config);
+    return apply && { kind: 'closed', text: apply.text, ...(!apply.isClosed && { label: t('unfinished apply') }) };
   }
 
   /** The stream's own state can show a loss before the check of the whole context has a plan for it. */

@@ -5,11 +5,12 @@ import { contextKeys, viewIds } from '../../ids';
 import { Disposables } from '../../services/disposables';
 import type { ShownRecovery } from '../../services/recovery/contextRecovery';
 import type { Operations } from '../../services/runs/operations';
+import { t } from '../../ui/l10n';
 import { toStepButtons } from '../../ui/stepButtons';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
 import { ResolveOperationRow } from '../resolveOperationRow';
 import type { Row } from '../row';
-import { ErrorRow } from '../noteRows';
+import { ErrorRow, InfoRow } from '../noteRows';
 import { createRowView, RowTree } from '../rowTree';
 import { LoadedStreamRow } from './loadedStreamRow';
 import { createRecoveryBadge } from './recoveryBadge';
@@ -101,16 +102,21 @@ function buildOperationRows(operations: Operations, shown: ShownRecovery | undef
         steps.filter(({ kind }) => kind === 'restore'),
         shownContext,
       );
-      return { context: shownContext, stream, text, opening };
+      return { context: shownContext, stream, text, opening, hasSteps: steps.length > 0 };
     });
   const recorded = interrupted.map((operation) => ({ ...operation, text: describeOperation(operation) }));
-  const contexts = Map.groupBy([...closed.filter(({ opening }) => !opening), ...recorded], ({ context }) => context);
+  const resolvable = closed.filter(({ opening, hasSteps }) => hasSteps && !opening);
+  const contexts = Map.groupBy([...resolvable, ...recorded], ({ context }) => context);
   return [
     ...[...contexts].map(
       ([context, group]) =>
         new ResolveOperationRow(undefined, context, new Map(group.map(({ stream, text }) => [stream, text]))),
     ),
     ...closed.flatMap(({ context, opening, text }) => (opening ? new LoadedStreamRow(context, opening, text) : [])),
+    // Only the next apply opens a stream that an apply has closed.
+    ...closed.flatMap(({ stream, text, hasSteps }) =>
+      hasSteps ? [] : new InfoRow(undefined, t('Unfinished apply to {0}', stream), 'warning', text),
+    ),
     ...problems.map((problem) => new ErrorRow(undefined, problem)),
   ];
 }

@@ -26,4 +26,18 @@ describe('the status in a runbook', () => {
       'available, no spare server: ORDERS',
     ]);
   });
+
+  it('reports a complete recovery only after a failure has ended', async () => {
+    const build = (servers: string, before?: RunbookPage['runbook']) =>
+      buildRunbook(buildReport(createTopology(servers), createStream(servers)), before);
+    const healthy = await build('n1 n2 n3');
+    const failed = await build('n1 n2 n3-', healthy);
+    const recovered = await build('n1 n2 n3', failed);
+    const isComplete = (runbook: RunbookPage['runbook']) =>
+      renderRunbook({ context: 'shop', runbook } as RunbookPage).some((line) =>
+        layOutLine(line).text.startsWith('The recovery is complete.'),
+      );
+    const runbooks = [healthy, failed, recovered, await build('n1 n2 n3', recovered)];
+    assert.deepEqual(runbooks.map(isComplete), [false, false, true, true]);
+  });
 });

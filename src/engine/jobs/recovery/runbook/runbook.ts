@@ -93,6 +93,8 @@ const raiseLimitRule: StepRule = {
 export interface Runbook {
   report: RecoveryReport;
   steps: RunbookStep[];
+  /** Set if the runbook has had steps that recover streams or servers, and all of them are done. */
+  isComplete?: true;
   /** State carried over to the next runbook. */
   memory: RunbookMemory;
 }
@@ -192,8 +194,10 @@ export async function buildRunbook(report: RecoveryReport, before?: Pick<Runbook
   const unhealthy = [...runbookState.streams.values()].filter(({ verdict }) => verdict !== 'healthy');
   const lost = new Set(runbookState.streamsWithVerdict(...recoverableStatuses).map(({ name }) => name));
   const restored = runbookState.restoredStreams.filter((name) => !lost.has(name));
+  const hasRecovered = !isRecovering && unnumbered.some((step) => isRecoveryStep(step, runbookState));
   return {
     report,
+    ...(hasRecovered && !report.closedStreams?.length && { isComplete: true }),
     steps: withRestartAdvice(withDependencies(steps, runbookState)),
     memory: { steps: shown, isRecovering, streams: unhealthy, restored },
   };
