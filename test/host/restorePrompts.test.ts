@@ -313,6 +313,53 @@ describe('the prompts of a restore', () => {
     assert.equal(readdirSync(join(backups, 'origin')).filter(isSetFolderName).length, 2);
   });
 
+  it('count the messages that arrive after the snapshot of a copy, which is not listed as a backup', async () => {
+    const publish = () => withClient(origin, (nc) => nc.jetstream().publish('CACHE'));
+    await withClient(spare, (_, jsm) => jsm.streams.add({ name: 'CACHE' }));
+    await withClient(spare, (nc) => nc.jetstream().publish('CACHE'));
+    const command = prompts.run('copyStream', { context: 'origin', stream: 'CACHE' });
+    await prompts.pick('spare');
+    const review = await prompts.review('Copy CACHE into spare');
+    assert.equal(readdirSync(join(backups, 'origin')).filter(isSetFolderName).length, 3);
+    const deletion = prompts.run('deleteBackup');
+    const listed = await eventually(async () => {
+      const paths = (await prompts.readQuickPickItems(/which backup/i)).flatMap(({ detail }) => detail ?? []);
+      assert.ok(paths.includes(newer), paths.join());
+      return paths.filter((path) => path.startsWith(join(backups, 'origin')));
+    });
+    assert.deepEqual(listed, [newer, older]);
+    prompts.escape();
+    await deletion;
+
+    review.choose('CACHE', 'Replace');
+    await review.press('Delete and Replace');
+    // The confirmation opens after the last snapshot.
+    await prompts.typeInvalid(/CACHE will be deleted/, 'other', /./);
+    for (let count = 0; count < 2; count += 1) await publish();
+    await prompts.type(/CACHE will be deleted/, 'CACHE');
+    assert.match(await prompts.readDetails(/Restored CACHE into spare/), /copy lacks 2 messages that CACHE received/);
+    await command;
+  });
+
+  it('count the messages that an update removes, and the consumers that a replace deletes', async () => {
+    const setLimit = (max_msgs: number) => withClient(origin, (_, jsm) => jsm.streams.update('CACHE', { max_msgs }));
+    await setLimit(4);
+    const source = await backUpStream(origin, 'CACHE', join(backups, 'origin'));
+    await setLimit(-1);
+    await withClient(origin, async (nc, jsm) => {
+      for (let count = 0; count < 3; count += 1) await nc.jetstream().publish('CACHE');
+      await jsm.consumers.add('CACHE', { durable_name: 'LATER', ack_policy: AckPolicy.Explicit });
+    });
+    const command = prompts.run('restoreStream', { context: 'origin', source });
+    const review = await prompts.review('Restore CACHE into origin');
+    review.choose('CACHE', 'Update configuration only');
+    await eventually(() => assert.equal(review.row('CACHE').cells[2]?.text, '3'));
+    review.choose('CACHE', 'Replace');
+    await eventually(() => assert.equal(review.row('CACHE').cells[3]?.text, '1 deleted'));
+    review.dispose();
+    await command;
+  });
+
   it('open and focus a single plan when the configuration of streams from two backups is restored', async () => {
     const command = prompts.run('restoreConfiguration', streamRow(newer, 'KV_CONF'), streamRow(older, 'CACHE'));
     await prompts.pick('spare');

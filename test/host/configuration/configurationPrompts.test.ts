@@ -271,6 +271,7 @@ describe('interactive configuration commands', () => {
       const running = prompts.run('restoreStream', { context, source });
       const review = await prompts.review('Restore ORDERS into prompted');
       review.choose('ORDERS', 'Update configuration only');
+      await eventually(() => assert.equal(review.row('ORDERS').cells[2]?.text, 'None'));
       await review.press('Preview Changes');
       await pressPageButton('Apply (1)');
       await prompts.notification(/Configuration of prompted: 1 updated/);

@@ -83,6 +83,7 @@ export function openReview(
     findUnchanged: (compared) =>
       Promise.resolve(compared.map(({ stream }) => stream).filter((name) => unchanged?.has(name))),
     compare: compare ?? (() => new Promise(() => undefined)),
+    countRemovals: () => new Promise(() => undefined),
     onChange: () => undefined,
   });
   return {

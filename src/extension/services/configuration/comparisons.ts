@@ -3,6 +3,8 @@ import { commands, window, workspace, type CancellationToken, type Disposable, t
 import {
   compareBackups,
   compareConfiguration,
+  planConfiguration,
+  type MessagesAtStake,
   configurationFileName,
   identifySource,
   isSetFolderName,
@@ -92,6 +94,26 @@ export class Comparisons implements Disposable {
   ): Promise<LiveComparison> {
     const request = { ...(await this.buildLiveRequest(compared)), maxArchiveBytes: maxBackgroundArchiveBytes };
     return await this.runner.runSilently((ctx) => compareConfiguration(request, ctx), token);
+  }
+
+  /**
+   * Returns the messages that an update to a source's configurations would remove, by stream. Shows no progress.
+   *
+   * @throws BackupError if the update cannot be planned.
+   */
+  async countUpdateRemovals(
+    update: { context: string; source: string; streams: string[] },
+    token: CancellationToken,
+  ): Promise<Map<string, MessagesAtStake[]>> {
+    const request = { ...(await this.buildLiveRequest(update)), updateStreams: true, askServer: false };
+    const { items } = await this.runner.runSilently((ctx) => planConfiguration(request, ctx), token);
+    const byStream = Map.groupBy(items, ({ change }) => change.stream);
+    return new Map(
+      update.streams.map((stream) => [
+        stream,
+        byStream.get(stream)?.flatMap(({ change }) => change.deletes ?? []) ?? [],
+      ]),
+    );
   }
 
   /**

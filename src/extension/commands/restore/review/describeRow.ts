@@ -30,7 +30,7 @@ export function describeRow(review: RestoreReview, { choice, notes }: NotedRow):
     cells: [
       describeServer(review, choice),
       { ...backup, tooltip: toDisplayText(joinWithDots(backup.tooltip, source)) },
-      ...describeCosts(choice, planned),
+      ...(action === 'update' ? [describeRemovals(review, choice), { text: '–' }] : describeCosts(choice, planned)),
     ],
     comparison: describeDifferences(review, row),
     notes: [
@@ -94,6 +94,22 @@ function describeSize({ messages, bytes }: { messages: number; bytes: number }):
   return { text: countOf(messages, 'message'), tooltip: formatBytes(bytes) };
 }
 
+/** Describes the messages that the update of a configuration removes, as by a lower limit. */
+function describeRemovals(review: RestoreReview, { row }: RowChoice): Cell {
+  const removals = review.removals.find(row);
+  if (removals === undefined) return { text: '…' };
+  if (typeof removals === 'string') return { text: t('Unknown'), tooltip: toDisplayText(removals), isWarning: true };
+  const count = removals.reduce((sum, { messages }) => sum + messages, 0);
+  if (count === 0) return { text: t('None') };
+  // Several changes can remove the same message.
+  const isExact = removals.length === 1 && removals.every(({ exact }) => exact);
+  return {
+    text: isExact ? groupDigits(count) : t('Up to {0}', groupDigits(count)),
+    tooltip: toDisplayText(joinWithDots(...removals.map(({ reason }) => reason))),
+    isWarning: true,
+  };
+}
+
 /** Describes the messages that a replace removes from the server, and the consumers that it moves or deletes. */
 function describeCosts({ action, request }: RowChoice, planned: PlannedStream | undefined): Cell[] {
   const both = (cell: Cell) => [cell, cell];
@@ -124,14 +140,23 @@ function describeCosts({ action, request }: RowChoice, planned: PlannedStream | 
   }
   if (planned.replaces === undefined) return both({ text: t('Unknown'), isWarning: true });
   const { lostMessages: lost, changedConsumers: changed, rewoundConsumers: rewound } = planned.replaces;
+  const deleted = countDeletedConsumers(planned);
   const changes = joinWithDots(
+    deleted > 0 ? t('{0} deleted', groupDigits(deleted)) : '',
     rewound > 0 ? t('{0} rewound', groupDigits(rewound)) : '',
-    changed > rewound ? t('{0} changed', groupDigits(changed - rewound)) : '',
+    changed > deleted + rewound ? t('{0} changed', groupDigits(changed - deleted - rewound)) : '',
   );
   return [
     lost === 0 ? { text: t('None') } : { text: t('Up to {0}', groupDigits(lost)), isWarning: true },
     changed === 0 ? { text: t('None') } : { text: changes, isWarning: true },
   ];
+}
+
+function countDeletedConsumers(planned: PlannedStream): number {
+  const { replaces, upload } = planned;
+  if (replaces === undefined || upload === undefined || !hasNote(planned, 'consumersDeleted')) return 0;
+  const saved = new Set([...upload.summary.consumers, ...upload.source.missingConsumers].map(({ name }) => name));
+  return replaces.consumers.filter((name) => !saved.has(name)).length;
 }
 
 function listLinks(review: RestoreReview, { row, action }: RowChoice): RowView['links'] {

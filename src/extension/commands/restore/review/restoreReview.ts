@@ -9,6 +9,9 @@ import {
   type PlannedStream,
   type RestorePlan,
   type StreamRepair,
+  unknownDifferences,
+  type MessagesAtStake,
+  type StreamDifferences,
 } from '../../../../engine';
 import type { ReviewMessage, RowAction, RowId } from '../../../../webview/protocol/restoreReview';
 import { unfilteredList } from '../../../ui/listView';
@@ -82,7 +85,9 @@ export class RestoreReview {
   /** The skipped streams that the last confirmation no longer found unchanged. */
   lateChanges: string[] = [];
   readonly planner: ReviewPlanner;
-  readonly comparisons: ReviewComparisons;
+  readonly comparisons: ReviewComparisons<StreamDifferences>;
+  /** The messages that each update of a configuration removes, or else the reason why they could not be counted. */
+  readonly removals: ReviewComparisons<readonly MessagesAtStake[] | string>;
   private readonly closing = new AbortController();
   /** The repairs that have caused a refresh, as an action and a stream. None causes a second one. */
   private readonly overtakenRepairs = new Set<string>();
@@ -97,8 +102,15 @@ export class RestoreReview {
   ) {
     this.planner = new ReviewPlanner(services, () => this.onPlanned());
     this.comparisons = new ReviewComparisons(
-      services,
+      services.compare,
+      unknownDifferences,
       () => this.listRowsToCompare(),
+      () => services.onChange(),
+    );
+    this.removals = new ReviewComparisons<readonly MessagesAtStake[] | string>(
+      services.countRemovals,
+      (problem) => problem,
+      () => this.choices.flatMap(({ action, row }) => (action === 'update' ? row : [])),
       () => services.onChange(),
     );
     this.replan(0);
@@ -170,6 +182,7 @@ export class RestoreReview {
   async refresh(): Promise<void> {
     if (this.phase !== 'editing') return;
     this.comparisons.clear();
+    this.removals.clear();
     this.setPhase('refreshing');
     await this.planner.clear();
     try {
@@ -275,6 +288,7 @@ export class RestoreReview {
     this.phase = 'closed';
     this.closing.abort();
     this.comparisons.clear();
+    this.removals.clear();
     await this.planner.clear();
   }
 
@@ -303,6 +317,7 @@ export class RestoreReview {
     const requests = this.choices.flatMap(({ request }) => request ?? []);
     this.planner.update(requests, delayMs, (planned) => !this.freesSubjects(planned));
     this.comparisons.update();
+    this.removals.update();
   }
 
   private listRowsToCompare(): ReviewRow[] {

@@ -1,30 +1,41 @@
-import { toBackupError, unknownDifferences, type StreamDifferences } from '../../../../engine';
+import { toBackupError, type MessagesAtStake, type StreamDifferences } from '../../../../engine';
 import type { ReviewRow } from './reviewRow';
 
+/** Examines streams of a backup and of the server, and returns a result for each stream. */
+type Comparison<Result> = (
+  source: string,
+  streams: string[],
+  signal: AbortSignal,
+) => Promise<ReadonlyMap<string, Result>>;
+
 export interface ComparingEngine {
-  /** Compares the configurations of streams in a backup with the server, and returns the differences by stream. */
-  compare(source: string, streams: string[], signal: AbortSignal): Promise<ReadonlyMap<string, StreamDifferences>>;
+  /** Returns the differences between the configurations. */
+  compare: Comparison<StreamDifferences>;
+  /** Returns the messages that an update to the backup's configurations removes, for each change that removes any. */
+  countRemovals: Comparison<readonly MessagesAtStake[]>;
 }
 
-/** Compares the configurations of a review's existing streams in the background. No plan depends on the results. */
-export class ReviewComparisons {
+/** Compares a review's existing streams with their backups in the background. No plan depends on the results. */
+export class ReviewComparisons<Result> {
   /** The results by backup, and then by stream. */
-  private readonly results = new Map<string, Map<string, StreamDifferences>>();
+  private readonly results = new Map<string, Map<string, Result>>();
   private controller = new AbortController();
   private work: Promise<void> = Promise.resolve();
 
   /**
+   * @param toUnknown Returns the result of a stream whose comparison has failed.
    * @param listDueRows Returns the rows that should be compared now, unless they have a result.
    * @param onCompared Called whenever the results have changed.
    */
   constructor(
-    private readonly engine: ComparingEngine,
+    private readonly compare: Comparison<Result>,
+    private readonly toUnknown: (problem: string) => Result,
     private readonly listDueRows: () => readonly ReviewRow[],
     private readonly onCompared: () => void,
   ) {}
 
   /** Returns undefined while the comparison is pending. */
-  find({ from, stream }: ReviewRow): StreamDifferences | undefined {
+  find({ from, stream }: ReviewRow): Result | undefined {
     return this.results.get(from.source)?.get(stream);
   }
 
@@ -34,7 +45,7 @@ export class ReviewComparisons {
     this.work = this.work.then(() => this.compareDueRows(signal));
   }
 
-  record(source: string, differences: ReadonlyMap<string, StreamDifferences>): void {
+  record(source: string, differences: ReadonlyMap<string, Result>): void {
     this.results.set(source, new Map([...(this.results.get(source) ?? []), ...differences]));
     this.onCompared();
   }
@@ -58,8 +69,8 @@ export class ReviewComparisons {
     const pending = signal.aborted ? [] : this.listDueRows().filter((row) => this.find(row) === undefined);
     for (const [source, rows] of Map.groupBy(pending, ({ from }) => from.source)) {
       const streams = rows.map(({ stream }) => stream);
-      const differences = await this.engine.compare(source, streams, signal).catch((error: unknown) => {
-        const unknown = unknownDifferences(toBackupError(error).message);
+      const differences = await this.compare(source, streams, signal).catch((error: unknown) => {
+        const unknown = this.toUnknown(toBackupError(error).message);
         return new Map(streams.map((stream) => [stream, unknown]));
       });
       if (signal.aborted) return;

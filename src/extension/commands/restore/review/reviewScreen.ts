@@ -119,6 +119,8 @@ export class ReviewScreen {
         withToken(signal, async (token) =>
           summarizeDifferences(await this.comparisons.compareSilently({ context, source, streams }, token), streams),
         ),
+      countRemovals: (source, streams, signal) =>
+        withToken(signal, (token) => this.comparisons.countUpdateRemovals({ context, source, streams }, token)),
       readTarget: async () => {
         // The user may have repaired the backup too.
         backups.reload();
@@ -134,7 +136,9 @@ export class ReviewScreen {
     const review: RestoreReview = new RestoreReview(context, rows, target, services, [...gaps, ...warnings]);
     // An Apply from a row's diff changes the server while the review is open.
     const changes = this.requests.onDidRequest((change) => {
-      if (change.context === context && change.stream === undefined) review.comparisons.repeat();
+      if (change.context !== context || change.stream !== undefined) return;
+      review.comparisons.repeat();
+      review.removals.repeat();
     });
     let isOpen = true;
     let settle: (approved: ApprovedRestore | undefined) => void = () => undefined;
