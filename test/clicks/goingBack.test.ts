@@ -77,7 +77,7 @@ describe('a developer with a local server', () => {
       if (changesBucket) await publish('$KV.settings.theme');
       await clearNotifications();
       await vscode.clickRowButton('Backups', /4 streams/, 'Restore Streams…');
-      await review.waitFor(`${changesBucket ? 2 : 3} streams will be skipped as unchanged.`);
+      await review.waitFor(changesBucket ? '2 streams will be restored' : '3 streams will be skipped as unchanged.');
       await review.waitFor('SCRATCH is not in the backup');
       await review.press('Delete and Replace');
       await vscode.waitForInputPrompt(/ORDERS will be deleted and replaced/);

@@ -191,7 +191,7 @@ describe('a user who has not read the manual', () => {
     await vscode.screenshot('newcomer-repair-review');
     await vscode.review.waitFor('of "theme" is kept.');
     assert.deepEqual(await vscode.review.frame.locator('li.warning').allInnerTexts(), [noteSummaries.pause]);
-    await vscode.review.repair('Merge', 'shop');
+    await vscode.review.repair('Restore', 'shop');
     const result = await vscode.waitForNotification(/Merged 6 streams in shop.*restart the clients/);
     await vscode.screenshot('newcomer-repaired');
     assert.equal(await result.locator('.codicon-info').count(), 1);

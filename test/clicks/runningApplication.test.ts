@@ -42,7 +42,7 @@ describe('a stream whose application is running', () => {
       await vscode.clickNotification(/2 streams lost data/, 'Restore Lost Streams…');
       await vscode.review.waitFor(/2 streams will be merged/);
       await vscode.screenshot('wipe-review');
-      await vscode.review.repair('Merge', 'shop');
+      await vscode.review.repair('Restore', 'shop');
       await vscode.waitForNotification(/Merged 2 streams in shop.*restart the clients/);
       await vscode.waitForTreeRowRemoval('Contexts', /lost data|data loss/);
       await vscode.screenshot('wipe-merged');

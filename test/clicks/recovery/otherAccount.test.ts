@@ -24,13 +24,13 @@ describe('the repair of a context whose credentials belong to another account', 
     await vscode.clickRowButton('Contexts', /^billing/, 'Restore Lost Streams…');
     await vscode.review.waitFor(/another account: STAGING/);
     await vscode.review.press('Restore');
-    await vscode.waitForDialog(/Repair into another account\?[^]*account BILLING/);
+    await vscode.waitForDialog(/Restore into another account\?[^]*account BILLING/);
     await vscode.screenshot('other-account');
     await vscode.answerDialog('Cancel');
     assert.deepEqual(await site.listStreams('staging'), []);
 
     await vscode.review.press('Restore');
-    await vscode.answerDialog('Repair into Other Account');
+    await vscode.answerDialog('Restore into Other Account');
     await vscode.waitForInputPrompt(/Type the name of the context/);
     await vscode.typeInput('billing');
     await vscode.waitForNotification(/Restored/);

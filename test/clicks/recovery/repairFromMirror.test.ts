@@ -36,7 +36,7 @@ describe('the repair of a stream with a mirror in the workbench', () => {
     const vscode = await reviewRepair({}, () => site.purge());
     await vscode.review.waitFor(/Mirror COPY provides 50 messages/);
     await vscode.screenshot('mirror-repair-review');
-    await vscode.review.repair('Merge', 'shop');
+    await vscode.review.repair('Restore', 'shop');
     await vscode.waitForNotification(/70 messages/);
     await vscode.screenshot('mirror-repair-result');
     assert.deepEqual(await site.payloads(), [...saved, ...gap]);

@@ -259,7 +259,7 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.review.field('ORDERS', 'Point in time').waitFor();
     assert.equal(await vscode.review.field('ORDERS', 'Cluster').count(), 0);
     await vscode.runCommand('Notifications: Clear All Notifications');
-    await vscode.review.repair('Merge', 'shop');
+    await vscode.review.repair('Restore', 'shop');
     await vscode.waitForNotification(/Merged ORDERS in shop/);
     assert.deepEqual((await readPayloads(url, 'ORDERS')).slice(199), ['ORDERS 199', 'new']);
   });
@@ -277,7 +277,7 @@ describe('Restore Lost Streams in the workbench', () => {
       await vscode.clickRowButton('Contexts', /^shop/, 'Restore Lost Streams…');
     };
     await purgeAndReview(10, 252);
-    await vscode.review.repair('Merge', 'shop');
+    await vscode.review.repair('Restore', 'shop');
     await vscode.waitForNotification(/Merged ORDERS in shop/);
     await vscode.waitForTreeRowRemoval('Contexts', /lost data|data loss/);
 
@@ -285,7 +285,7 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.review.waitFor(/452 to bring back/);
     await vscode.review.waitFor(/ 33 messages between sequences 201 and 485 cannot return/);
     await vscode.screenshot('lost-again-review');
-    await vscode.review.repair('Merge', 'shop');
+    await vscode.review.repair('Restore', 'shop');
     await vscode.waitForNotification(/Merged ORDERS in shop.*452 messages/);
     await vscode.screenshot('lost-again-result');
 

@@ -62,7 +62,7 @@ describe('The screens after a standalone server lost ten streams', () => {
       await vscode.runCommand('Notifications: Clear All Notifications');
       await map.button('Restore Lost Streams…').click();
       await page.getByRole('tab', { name: /^Restore into/ }).waitFor();
-      await review.button('Merge').waitFor();
+      await review.button('Restore').waitFor();
       await assertFits('merge');
       // The shortcut must work before the user has clicked into the page.
       await page.keyboard.press('ControlOrMeta+Enter');

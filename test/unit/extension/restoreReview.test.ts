@@ -41,13 +41,10 @@ describe('the restore review', () => {
     );
   });
 
-  it('does not call a backup verified if one of its streams is damaged', async () => {
+  it('names a damaged stream next to the button, before the streams that it restores', async () => {
     const damaged = { action: 'refused', error: { code: 'archiveDamaged', message: 'It is damaged.' } } as const;
     const { status } = await openReview(['A', 'B'], { adjust: (name) => (name === 'A' ? damaged : {}) }).settled();
-    assert.equal(
-      status.text,
-      'A cannot be restored. B will be restored: 1 message, 10 B. These messages are verified.',
-    );
+    assert.equal(status.text, 'A cannot be restored. B will be restored: 1 message, 10 B.');
   });
 
   it('lists the plain replace before that of empty streams, because typing selects the first match', async () => {
@@ -145,7 +142,19 @@ describe('the restore review', () => {
       repairs: [toRepair('A', 'merge')],
       adjust: (_, { existing }) => (existing === 'merge' ? { action: 'merge' } : { action: 'refused', error }),
     });
-    assert.deepEqual((await settled()).button, { label: 'Merge', isEnabled: true, isDestructive: false });
+    assert.deepEqual((await settled()).button, { label: 'Restore', isEnabled: true, isDestructive: false });
+    assert.equal((await settled()).rows[0]?.action.value, 'merge');
+  });
+
+  it('leaves the skipped streams out of the text next to the button if three sentences state its effects', async () => {
+    const adjust = (name: string) => (name === 'A' ? ({ action: 'refused', exists: false } as const) : {});
+    const { review, settled } = openReview(['A', 'B', 'C'], { existing: ['B', 'C'], adjust });
+    assert.match((await settled()).status.text, /2 streams will be skipped\.$/);
+    review.apply({ kind: 'action', row: 1, value: 'replace' });
+    assert.match(
+      (await settled()).status.text,
+      /^This deletes B .* A cannot be restored\. B will be restored: [^.]*\.$/,
+    );
   });
 
   it('does not promise that a lost stream keeps its messages if its configuration is updated', async () => {

@@ -6,8 +6,7 @@ const maxListedConsumers = 10;
 
 /** Advice for every restore that takes the place of a stream which clients may have been reading. */
 export const clientRestartAdvice =
-  'After the restore, restart the clients that consume or watch the restored streams. Watchers keep their old values, ' +
-  'Consume in nats.go stops permanently, and after a wipe, ordered consumers can miss new messages.';
+  'After the restore, restart the clients that consume or watch the restored streams, or they can miss messages.';
 
 /** Advice for the result of a restore, whose plan has given the reasons. */
 export const clientRestartReminder = 'Now restart the clients that consume or watch the restored streams.';

@@ -84,7 +84,11 @@ export function createRepairCommand(
       const token = readToken(options);
       return request.dryRun
         ? await transfers.run(context, { title: t('Checking {0} for data loss', context), token }, start)
-        : await transfers.runRestore(readPermit(guard, options), { title: t('Repairing {0}', context), token }, start);
+        : await transfers.runRestore(
+            readPermit(guard, options),
+            { title: t('Restoring the lost streams of {0}', context), token },
+            start,
+          );
     },
     prompt: async (selection) => void (await restoreLostStreams(selection)),
   };

@@ -134,7 +134,7 @@ async function confirmOtherAccount(
   const reason = repairs.find(({ name, otherAccount }) => chosen.has(name) && otherAccount)?.otherAccount;
   if (reason === undefined) return true;
   const detail = t('{0} Check the credentials of {1}.', reason, context);
-  return await confirm(t('Repair into another account?'), escapeInvisible(detail), t('Repair into Other Account'));
+  return await confirm(t('Restore into another account?'), escapeInvisible(detail), t('Restore into Other Account'));
 }
 
 /** Returns what the server still lacks, without the findings of the restore itself. */

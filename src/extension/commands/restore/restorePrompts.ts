@@ -246,7 +246,7 @@ export class RestorePrompts {
     const effects = [...lateEffects, ...describeEffects(confirmed)];
     const requestPermit = (title: string, confirmation?: Confirmation) =>
       this.writes.requestPermit(context, title, confirmation, nameChange && escapeInvisible(nameChange));
-    if (isRepair) return await requestPermit(t('Repair streams'), { effects });
+    if (isRepair) return await requestPermit(t('Restore lost streams'), { effects });
     if (confirmed.length === 0) return await requestPermit(t('Restore streams'));
     const mergeTitle = confirmed.every(isOnlyMerged) ? t('Merge streams') : t('Merge and replace streams');
     return await requestPermit(confirmed.some(isOnlyMerged) ? mergeTitle : t('Replace streams'), {

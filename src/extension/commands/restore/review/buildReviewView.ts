@@ -33,6 +33,9 @@ const maxUnsearchedRows = 10;
 
 const maxNames = 10;
 
+/** Number of sentences next to the button, beyond which it leaves out the streams that do not change. */
+const maxSentences = 3;
+
 /** Builds everything that the review page displays. */
 export function buildReviewView(review: RestoreReview): ReviewView {
   const { context, rows, refreshError, list } = review;
@@ -209,7 +212,9 @@ function summarizeReview(review: RestoreReview): Pick<ReviewView, 'status' | 'bu
     return (action === 'replace' || action === 'replaceEmpty') && planned?.action !== 'refused';
   });
   const isUpdateOnly = actions.has('update') && ![...actions].some(isUpload);
-  const isMergeOnly = actions.has('merge') && [...actions].filter(isUpload).length === 1;
+  // The button of a repair keeps the name of its command, whichever method each stream needs.
+  const isRepair = review.rows.some(({ repair }) => repair !== undefined);
+  const isMergeOnly = !isRepair && actions.has('merge') && [...actions].filter(isUpload).length === 1;
   const harmless = isUpdateOnly
     ? t('Preview Changes')
     : isMergeOnly
@@ -273,7 +278,7 @@ function describePlan(review: RestoreReview): string {
     streams.length === 0 || streams.length > 3
       ? about(streams, describe)
       : describe(joinNames(streams.map(({ name }) => name)));
-  return [
+  const effects = [
     aboutDeleted(
       replaced.filter(({ unanswered }) => unanswered),
       (names) => t('This deletes {0} on the server. No backup will be taken.', names),
@@ -295,13 +300,16 @@ function describePlan(review: RestoreReview): string {
       planned.filter((each) => each.merge !== undefined && isRestorable(each)),
       (names) => t('{0} will be merged, which keeps the current messages.', names),
     ),
-    about(
-      planned.filter((each) => each.action === 'skip' && each.merge !== undefined && !isRestorable(each)),
-      (names) => t('The backup has nothing to add to {0}.', names),
-    ),
     restorable.length === 0 ? [] : describeUploads(restorable, isCopy(review)),
     about(updates.get(true) ?? [], (names) =>
       t('The configuration changes to {0} are shown in a separate plan.', names),
+    ),
+  ].flat();
+  // The rows show these too.
+  const unaffected = [
+    about(
+      planned.filter((each) => each.action === 'skip' && each.merge !== undefined && !isRestorable(each)),
+      (names) => t('The backup has nothing to add to {0}.', names),
     ),
     about(updates.get(false) ?? [], (names) => t('There is nothing to update in {0}.', names)),
     about(
@@ -309,9 +317,8 @@ function describePlan(review: RestoreReview): string {
       (names) => t('{0} will be skipped as unchanged.', names),
     ),
     about(skipped, (names) => t('{0} will be skipped.', names)),
-  ]
-    .flat()
-    .join(' ');
+  ].flat();
+  return [...effects, ...unaffected].slice(0, Math.max(effects.length, maxSentences)).join(' ');
 }
 
 function describeUploads(streams: readonly PlannedStream[], areCopied: boolean): string[] {
@@ -329,8 +336,8 @@ function describeUploads(streams: readonly PlannedStream[], areCopied: boolean):
     ];
   return [
     t('{0} will be restored: {1}, {2}.', names, countOf(messages, 'message'), formatBytes(bytes)),
-    streams.some(({ upload }) => upload?.source.isManifestUnreadable)
-      ? t('The backup could not be checked against its manifest.')
-      : t('These messages are verified.'),
+    ...(streams.some(({ upload }) => upload?.source.isManifestUnreadable)
+      ? [t('The backup could not be checked against its manifest.')]
+      : []),
   ];
 }
