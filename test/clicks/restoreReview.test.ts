@@ -8,6 +8,7 @@ import { eventually } from '../support/eventually';
 import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { createSampleStreams, deleteStream, readStream, withClient } from '../support/streams/sampleStreams';
+import { anySetRow } from '../support/vscode/trees/rowText';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import { locatePageButton } from '../support/vscode/pages/locatePageButton';
 import type { VscodeOptions } from '../support/vscode/servedVscode';
@@ -28,7 +29,7 @@ describe('the restore review screen', () => {
   async function openReview(options: Pick<VscodeOptions, 'theme' | 'settings'> = {}) {
     const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }, options), (each) => each.close());
     await vscode.openContainer('JetStream');
-    await vscode.runContextMenuEntry('Backups', /:[\d,]+ streams?/, 'Restore Streams…');
+    await vscode.runContextMenuEntry('Backups', anySetRow, 'Restore Streams…');
     return vscode;
   }
 

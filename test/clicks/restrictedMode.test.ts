@@ -52,7 +52,7 @@ describe('Restricted Mode', () => {
 
     await vscode.runCommand('Workspaces: Manage Workspace Trust');
     await vscode.page.locator('.workspace-trust-editor').getByRole('button', { name: 'Trust', exact: true }).click();
-    await vscode.treeRow('Backups', /:\d\d1 stream/);
+    await vscode.treeRow('Backups', /:\d\d[A-Z]/);
     await eventually(async () => assert.equal((await vscode.treeRows('Backups')).length, 2));
   });
 });

@@ -66,7 +66,7 @@ describe('a stream whose application is running', () => {
       const vscode = cleanUp(await openWithContexts(temp(), { test: { url } }), (each) => each.close());
       const { review } = vscode;
       await vscode.openContainer('JetStream');
-      await vscode.runContextMenuEntry('Backups', /\d1 stream/, 'Restore Streams…');
+      await vscode.runContextMenuEntry('Backups', /\dORDERS/, 'Restore Streams…');
       await review.choose('ORDERS', 'Replace');
       await review.waitFor(/First stop the clients of .*ORDERS/);
       await review.toggleDetails('ORDERS');

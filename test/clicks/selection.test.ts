@@ -37,8 +37,8 @@ describe('row selection in the workbench', () => {
     await vscode.treeRow('Backups', /^(?!2026-11-2).*\d2 streams/);
 
     for (const name of ['CACHE', 'KV_CONF']) await deleteStream(url, name);
-    await vscode.selectTreeRows('Backups', [/^CACHE2 messages/, /^KV_CONF2 messages/]);
-    await vscode.runContextMenuEntry('Backups', /^KV_CONF2 messages/, 'Restore Streams…');
+    await vscode.selectTreeRows('Backups', [/^CACHE2 messages/, /^KV_CONF2 keys/]);
+    await vscode.runContextMenuEntry('Backups', /^KV_CONF2 keys/, 'Restore Streams…');
     await vscode.review.waitFor(/Restore 2 streams into local/);
     await vscode.screenshot('selection-restore');
     await vscode.review.close();

@@ -8,6 +8,7 @@ import { openBackup, type RestoreResult } from '../../src/engine';
 import { isSetFolderName } from '../../src/engine/backupSet/layout/layout';
 import { createBackup } from '../support/disk/backupSetFixtures';
 import { useCleanUp } from '../support/disk/cleanUp';
+import { backUpStream } from '../support/engine/replaceRun';
 import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { startRelay } from '../support/servers/network/relay';

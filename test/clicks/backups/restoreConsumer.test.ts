@@ -67,7 +67,7 @@ describe('Restore Consumer by clicks', () => {
     await vscode.waitForNotification(/billing continues at sequence 41 of ORDERS/);
     assert.equal((await consume(url, 'ORDERS', 'billing', 10))[0], 41);
 
-    await vscode.expandTreeRow('Backups', /1 stream/);
+    await vscode.expandTreeRow('Backups', /\dORDERS/);
     await vscode.expandTreeRow('Backups', /^ORDERS/);
     await vscode.runContextMenuEntry('Backups', /^billing/, 'Restore Consumer…');
     await vscode.waitForDialog(/billing: moves from sequence 51 to 41/);

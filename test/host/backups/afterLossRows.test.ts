@@ -26,13 +26,13 @@ describe('the row of a set that was taken after a data loss', () => {
   }
 
   it('still describes the contents', async () => {
-    assert.deepEqual(await readRow(), ['after loss · 1 stream', 'arrow-circle-down']);
+    assert.deepEqual(await readRow(), ['after loss · A', 'arrow-circle-down']);
     assert.deepEqual(await readRow('configurationOnly'), ['after loss · no data', 'settings-gear']);
   });
 
   it('keeps the lock of an encrypted set', async () => {
     const encryption = { format: 'age' as const, recipients: ['age1'] };
-    assert.deepEqual(await readRow(undefined, { encryption }), ['after loss · 1 stream', 'lock']);
+    assert.deepEqual(await readRow(undefined, { encryption }), ['after loss · A', 'lock']);
   });
 
   it('opens with a problem of the set itself', async () => {

@@ -277,7 +277,7 @@ describe('the rows of the Backups view', () => {
     symlinkSync(outsideFolder, join(backupFolder, 'local'), 'junction');
     assert.deepEqual(await readRowTexts(tree), []);
     const path = await createOrdersSet();
-    await eventually(async () => assert.deepEqual(await readLocalTexts(/1 stream/), ['ORDERS | 3 messages']));
+    await eventually(async () => assert.deepEqual(await readLocalTexts(/\| ORDERS$/), ['ORDERS | 3 messages']));
     rmSync(path, { recursive: true });
     await eventually(async () => assert.deepEqual(await readRowTexts(tree), []));
   });

@@ -27,7 +27,7 @@ describe('the rows of a set and its copy', () => {
     const rows = await buildBackupRows({} as BackupSets, listed, { isGroup: true } as Row);
     assert.deepEqual(
       rows.map((row) => row.item().description),
-      ['1 stream', 'in folder kept · 1 stream', '1 stream', 'in folder old · 1 stream', '1 stream'],
+      ['A', 'in folder kept · A', 'A', 'in folder old · A', 'A'],
     );
   });
 });

@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
+import { RetentionPolicy } from 'nats';
 import { env, extensions } from 'vscode';
 import { writeFileSync } from 'node:fs';
 import { workspace } from 'vscode';
+import { withApplyMark } from '../../../src/engine/config/fields/marks';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
 import { eventually } from '../../support/eventually';
 import { assertNoSecret, recognizableCredentials } from '../../support/servers/leaks';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
-import { withApplyMark } from '../../../src/engine/config/fields/marks';
 import { startNatsServer, type NatsServerOptions } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -133,8 +134,8 @@ describe('Contexts tree rows', () => {
         'Account | 7 streams · 1.3 MiB',
         'Configuration files | click to export',
         'CACHE | 1 message',
-        'KV_settings | 1 message',
-        'OBJ_photos | 4 messages',
+        'KV_settings | 1 key',
+        'OBJ_photos | 293 KiB',
         'ORDERS | 1.2K messages',
         'ORDERS_COPY | 1.2K messages',
         'TOGETHER | 1.2K messages',

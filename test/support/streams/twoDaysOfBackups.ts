@@ -12,9 +12,10 @@ export async function createTwoDaysOfBackups(
   backupFolder: string,
 ): Promise<[older: string, newer: string]> {
   return await withClient(url, async (nc, jsm) => {
-    for (const name of ['CACHE', 'KV_CONF']) await jsm.streams.add({ name, subjects: [name] });
+    for (const name of ['CACHE', 'KV_CONF'])
+      await jsm.streams.add({ name, subjects: [name === 'CACHE' ? name : `${name}.*`] });
     const backUp = async (day: string) => {
-      for (const subject of ['CACHE', 'CACHE', 'KV_CONF']) await nc.jetstream().publish(subject, day);
+      for (const subject of ['CACHE', 'CACHE', `KV_CONF.${day}`]) await nc.jetstream().publish(subject, day);
       return backdateSet(await createBackup(url, context, backupFolder), day);
     };
     return [await backUp('2026-11-23'), await backUp('2026-11-24')];

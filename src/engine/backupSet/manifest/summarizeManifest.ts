@@ -11,6 +11,8 @@ export interface SetSummary {
   safety?: Manifest['safety'];
   /** Name of the stream of a safety backup, if it has exactly one. */
   safetyStream?: string;
+  /** Name of the stream of any other backup, if it has exactly one. A summary from an earlier release's index lacks it. */
+  onlyStream?: string;
   /** See `Manifest.repairStarted`. */
   repairStarted?: string;
   /** Present if the backup was taken without consumers. */
@@ -47,6 +49,7 @@ export function summarizeManifest(manifest: Manifest): SetSummary {
     summary.bytes += stream.bytes;
     summary.archiveBytes += stream.archiveBytes;
   }
+  const only = streams.length === 1 ? streams[0] : undefined;
   const parents = streams.flatMap(({ increment }) => increment?.parent.started ?? []);
   return {
     context,
@@ -58,7 +61,7 @@ export function summarizeManifest(manifest: Manifest): SetSummary {
     ...((manifest.mayLackStreams !== undefined || !streams.every(isCompleteBackup)) && { isIncomplete: true }),
     ...(parents.length > 0 && { increments: { count: parents.length, parents: [...new Set(parents)] } }),
     ...(safety && { safety }),
-    ...(safety && streams.length === 1 && streams[0] && { safetyStream: streams[0].name }),
+    ...(only && (safety ? { safetyStream: only.name } : { onlyStream: only.name })),
     ...(manifest.repairStarted && { repairStarted: manifest.repairStarted }),
     ...(isAfterLoss(manifest) && { isAfterLoss: true }),
     ...(encryption && { encryption }),

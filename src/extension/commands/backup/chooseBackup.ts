@@ -135,12 +135,14 @@ export function buildUnreadLocationChoice({ url, error }: UnreadLocation): Choic
 function buildBackupChoices(backup: ListedBackup, purpose: BackupPurpose, note = ''): Choice<string>[] {
   switch (backup.kind) {
     case 'set': {
-      const { context, outcomes, safety, safetyStream } = backup.summary;
+      const { context, outcomes, safety, safetyStream, onlyStream } = backup.summary;
       const description = joinWithDots(
         isSetFolderName(basename(backup.path)) ? '' : basename(backup.path),
         context,
         // The note of a safety backup names its stream, and would be cut off after the long safety label.
-        safetyStream ? note || safetyStream : countOf(outcomes.backedUp + outcomes.configurationOnly, 'stream'),
+        safetyStream
+          ? note || safetyStream
+          : (onlyStream ?? countOf(outcomes.backedUp + outcomes.configurationOnly, 'stream')),
         outcomes.backedUp === 0 ? t('configuration only') : formatBytes(backup.summary.bytes),
         describeAge(backup.time, Date.now()),
         backup.condition.state === 'damaged' ? t('damaged') : '',

@@ -151,10 +151,10 @@ function listStreams(
 
 function describeSet({ directory, summary, bytes }: SetDeletionImpact, now: number): string {
   if (summary === undefined) return t('{0}: damaged, contents unknown', escapeInvisible(directory));
-  const { context, started, outcomes, messages, safetyStream } = summary;
+  const { context, started, outcomes, messages, safetyStream, onlyStream = safetyStream } = summary;
   const time = Date.parse(started);
-  const streams = safetyStream
-    ? escapeInvisible(safetyStream)
+  const streams = onlyStream
+    ? escapeInvisible(onlyStream)
     : countOf(outcomes.backedUp + outcomes.configurationOnly, 'stream');
   const contentsLabel = outcomes.backedUp === 0 ? t('configuration of {0}', streams) : streams;
   const statistics = joinWithDots(

@@ -157,7 +157,7 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
     const { summary } = this.backup;
     if (!this.parent?.isGroup) return summary.context;
     if (summary.outcomes.backedUp === 0) return t('no data');
-    return summary.increments ? t('increment') : describeStreams(summary);
+    return summary.increments ? t('increment') : (summary.onlyStream ?? describeStreams(summary));
   }
 
   private describeState(hasFailedDrill: boolean): Required<Pick<RowItem, 'icon' | 'state'>> {

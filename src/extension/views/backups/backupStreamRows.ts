@@ -19,8 +19,9 @@ import { streamLocationOf } from '../../services/backups/conditions';
 import type { ListedBackup } from '../../services/backups/listedBackup';
 import type { Condition } from '../../services/backups/verifications';
 import type { EntryLists } from '../../services/buckets/entryList';
-import { abbreviateMessageCount, countOf } from '../../ui/format';
+import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { describeStreamContents } from '../../ui/texts/describeStreamContents';
 import { EntriesRow } from '../buckets/entriesRow';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
@@ -180,7 +181,11 @@ export class StreamWithDataRow extends Row {
   private describeContents(): string {
     if (this.state === 'damaged') return stateNames.damaged;
     const counts = streamCountsOf(this.content);
-    return counts === undefined ? formatBytes(this.content.archiveBytes) : abbreviateMessageCount(counts.messages);
+    if (counts === undefined) return formatBytes(this.content.archiveBytes);
+    const { messages, num_subjects: subjects } = this.content.state ?? {};
+    // The server reports its state before the snapshot, which can then have other messages.
+    const subjectCount = messages === counts.messages && typeof subjects === 'number' ? subjects : undefined;
+    return describeStreamContents(this.stream, { messages: counts.messages, bytes: counts.bytes, subjectCount });
   }
 
   private get consumers(): SavedConsumers {

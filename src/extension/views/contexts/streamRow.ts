@@ -15,7 +15,8 @@ import {
 import { bucketOf, isLeaderless } from '../../../engine/helpers';
 import { streamClickCommandId } from '../../ids';
 import { streamKindOf, streamKindNames, type StreamKind } from '../../ui/texts/describeAccount';
-import { abbreviateMessageCount, countOf } from '../../ui/format';
+import { describeStreamContents } from '../../ui/texts/describeStreamContents';
+import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
@@ -208,7 +209,7 @@ export class StreamRow extends Row {
     return backup?.reset !== undefined && losses?.isHidden(context) ? withoutReset(backup) : backup;
   }
 
-  /** Returns the stream's worst problem, or else its message count. */
+  /** Returns the stream's worst problem, or else its contents. */
   private describe(mark: RowMark | undefined, backup: VerifiedBackup | undefined): string {
     if (isProbeName(this.stream)) return t('safe to delete');
     if (mark?.kind === 'reset' || mark?.kind === 'closed') return labelOfMark(mark);
@@ -220,7 +221,7 @@ export class StreamRow extends Row {
     const hasUnreadLocations = this.services.lastBackups.unreadLocationsOf(this.context).length > 0;
     return hasUnreadLocations && latestBackupOf(backup) === undefined
       ? t('backup unknown')
-      : abbreviateMessageCount(this.info.state.messages);
+      : describeStreamContents(this.stream, this.info.state);
   }
 
   protected override async load(): Promise<readonly Row[]> {

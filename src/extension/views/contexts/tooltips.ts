@@ -8,7 +8,7 @@ import {
   type StreamRepair,
   type VerifiedBackup,
 } from '../../../engine';
-import { formatBytes, groupDigits } from '../../../engine/helpers';
+import { bucketOf, formatBytes, groupDigits } from '../../../engine/helpers';
 import type { UnreadLocation } from '../../services/backups/listedBackup';
 import { formatCountUsage, formatByteUsage, describeConsumer } from '../../ui/texts/describeAccount';
 import { describeLackOfBackups, mismatchOf } from '../../ui/dataLoss';
@@ -88,6 +88,10 @@ export function buildStreamTooltip(
       [t('Subjects'), config.subjects?.join(', ')],
       [t('Mirror of'), typeof mirror === 'string' ? mirror : ''],
       [t('Sources'), sources?.join(', ')],
+      [
+        t('Keys, including deleted ones'),
+        bucketOf(config.name)?.kind === 'kv' ? groupDigits(state.subjectCount ?? 0) : '',
+      ],
       [t('Messages'), groupDigits(state.messages)],
       [t('Bytes'), formatBytes(state.bytes)],
       [t('Sequences'), state.lastSeq === 0n ? '' : t('{0} to {1}', state.firstSeq, state.lastSeq)],
