@@ -4,7 +4,6 @@ import {
   afterReview,
   assessRestore,
   BackupError,
-  describeKnownServer,
   planPointInTime,
   rollBackToPoint,
   type PointInTimePlan,
@@ -31,6 +30,7 @@ import { chooseMessage } from '../delete/chooseMessage';
 import { getSingleContext, type Selection } from '../options/selection';
 import { summarizeRestore } from '../restore/summarizeRestore';
 import { ensureSafetyKey } from '../storage/encryptionPrompts';
+import { describeRollback } from './describeRollback';
 
 type RollbackServices = Pick<Services, 'transfers' | 'access' | 'messages' | 'notifier' | 'keys'>;
 
@@ -133,7 +133,11 @@ export class RollbackPrompts {
     const name = escapeInvisible(stream);
     const reuse = t('Use Next Sequence "backup"…');
     const buttons = [t('Roll Back'), ...(plan.canReuseSequences ? [reuse] : [])];
-    const choice = await showModal('warning', buildQuestion(context, point), describePlan(plan, hasGrown), ...buttons);
+    const question = buildQuestion(context, point);
+    const { brief, full } = describeRollback(plan, hasGrown);
+    const details = t('Show Details');
+    let choice = await showModal('warning', question, brief, ...buttons, ...(full === undefined ? [] : [details]));
+    if (choice === details) choice = await showModal('warning', question, full ?? brief, ...buttons);
     if (choice === undefined) return undefined;
     if (choice === reuse) {
       const reusing = { ...point, nextSequence: 'backup' as const };
@@ -189,25 +193,6 @@ function buildQuestion(context: string, { stream, until }: RollbackPoint): strin
   return 'seq' in until
     ? t('Roll back {0} in {1} to sequence {2}?', escapeInvisible(stream), context, String(until.seq))
     : t('Roll back {0} in {1} to {2}?', escapeInvisible(stream), context, describeTimestamp(until.time));
-}
-
-function describePlan(
-  { kept, dropped, firstDroppedSeq, isGrowing, warnings, server }: PointInTimePlan,
-  hasGrown: boolean,
-): string {
-  return [
-    ...(hasGrown ? [t('The stream has received more messages, so nothing was changed.')] : []),
-    t(
-      'Keeps {0} and drops {1}, starting at sequence {2}.',
-      countOf(kept, 'message'),
-      countOf(dropped, 'message'),
-      String(firstDroppedSeq),
-    ),
-    ...(isGrowing ? [t('The stream is in use. The messages that arrive until it is paused are dropped too.')] : []),
-    t('The stream is backed up, deleted, and restored from that backup. The backup keeps the dropped messages.'),
-    warnings.map((warning) => `• ${escapeInvisible(warning)}`).join('\n'),
-    t('Target: {0}.', escapeInvisible(describeKnownServer(server))),
-  ].join('\n\n');
 }
 
 type Until = RollbackPoint['until'];
