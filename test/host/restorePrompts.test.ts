@@ -316,8 +316,11 @@ describe('the prompts of a restore', () => {
 
   it('count the messages that arrive after the snapshot of a copy, which is not listed as a backup', async () => {
     const publish = () => withClient(origin, (nc) => nc.jetstream().publish('CACHE'));
-    await withClient(spare, (_, jsm) => jsm.streams.add({ name: 'CACHE' }));
-    await withClient(spare, (nc) => nc.jetstream().publish('CACHE'));
+    // The upload starts after the last snapshot.
+    const hold = (bytes: Buffer) => (bytes.includes('STREAM.RESTORE.CACHE') ? publish().then(publish) : undefined);
+    const relay = cleanUp(await startRelay({ target: new URL(spare).host, hold }), (each) => each.cut());
+    writeContext('spare', { url: relay.url });
+    await commands.executeCommand('jetstream.refresh', {});
     const command = prompts.run('copyStream', { context: 'origin', stream: 'CACHE' });
     await prompts.pick('spare');
     const review = await prompts.review('Copy CACHE into spare');
@@ -332,12 +335,7 @@ describe('the prompts of a restore', () => {
     prompts.escape();
     await deletion;
 
-    review.choose('CACHE', 'Replace');
-    await review.press('Delete and Replace');
-    // The confirmation opens after the last snapshot.
-    await prompts.typeInvalid(/CACHE will be deleted/, 'other', /./);
-    for (let count = 0; count < 2; count += 1) await publish();
-    await prompts.type(/CACHE will be deleted/, 'CACHE');
+    await review.press('Copy');
     assert.match(await prompts.readDetails(/Restored CACHE into spare/), /copy lacks 2 messages that CACHE received/);
     await command;
   });

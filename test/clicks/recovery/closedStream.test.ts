@@ -166,6 +166,21 @@ describe('A stream that a killed operation has left closed', () => {
     await vscode.screenshot('closed-declined');
   });
 
+  it('is merged by Finish…, whose success is no warning', async () => {
+    const vscode = await killAndOpen(ownLocation(), 'before the upload');
+    await (await vscode.treeRow('Contexts', resolveRow)).click();
+    await vscode.pickQuickPick('Finish…');
+    const dialog = await vscode.waitForDialog(/Finish the operation on stream ORDERS/);
+    await vscode.screenshot('closed-finish-dialog');
+    await dialog.locator('.dialog-buttons .monaco-button:not(.secondary)').click();
+    await vscode.waitForInputPrompt(/ORDERS/);
+    await vscode.typeInput('ORDERS');
+    const result = await vscode.waitForNotification(/Merged ORDERS/);
+    await vscode.screenshot('closed-finished');
+    assert.equal(await result.locator('.codicon-warning').count(), 0);
+    await assertMerged();
+  });
+
   it('stays closed until the machine with its safety backup resolves it', async () => {
     const vscode = await killAndOpen(folder('other'), 'before the upload');
     await (await vscode.treeRow('Contexts', resolveRow)).click();

@@ -49,8 +49,8 @@ describe('Leftovers of failed restores in the workbench', () => {
       'Replace without a backup',
       /This deletes SAVED on the server\. No backup will be taken/,
     );
-    await vscode.screenshot('left-by-restore-restore');
     await vscode.waitForDialog(/Delete SAVED in shop without a backup/);
+    await vscode.screenshot('left-by-restore-restore');
     await vscode.answerDialog('Delete Without Backup');
     await vscode.typeInput('SAVED');
     await vscode.waitForNotification(/Restored SAVED into shop: 60 messages/);

@@ -94,6 +94,14 @@ describe('configuration drift in the Contexts tree', () => {
 
   const backUp = () => commands.executeCommand('jetstream.backupConfiguration', { context: 'drifting' });
 
+  it('marks a collapsed stream whose consumer differs', async () => {
+    await backUp();
+    replaceInFile(join(config, 'stream_ORDERS_consumer_NEW.json'), '"max_ack_pending": 1000', '"max_ack_pending": 7');
+    await eventually(async () => assert.equal((await tree.row('ORDERS')).item().description, 'consumer drift'));
+    assert.match(tooltipOf(await tree.row('ORDERS')), /Consumers that do not match their files: NEW/);
+    assert.equal((await tree.row('ORDERS', 'NEW')).item().contextValue, 'consumer durable differs');
+  });
+
   it('is shown only while the context has a configuration folder', async () => {
     const assertOffersExport = async () =>
       assert.equal((await tree.row('Configuration files')).item().description, 'click to export');

@@ -122,6 +122,13 @@ describe('the notification after a restore', () => {
       leftBehind: 'nothing',
       ...overrides,
     }) as StreamRestoreResult;
+  it('names every stream that was replaced without a safety backup', () => {
+    const replaced = { now: 'replaced' as const, steps: [] };
+    const streams = ['A', 'B'].map((name) => stream(name, { outcome: 'restored', compared: 'equal', replaced }));
+    const { headline = '' } = summarizeRestore('prod', { streams, seconds: 1 }, displayPath);
+    assert.match(headline, /The original streams A and B were deleted without a safety backup\.$/);
+  });
+
   const restored = createMany(71, (name) => stream(name, { outcome: 'restored', compared: 'equal' }));
   const formatNotification = (streams: StreamRestoreResult[]) =>
     summarizeRestore('prod', { streams, seconds: 2 }, displayPath).text;
