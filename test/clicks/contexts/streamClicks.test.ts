@@ -127,7 +127,7 @@ describe('a click on a row of a context', () => {
     await openShop();
     await duringReload(() => clickBackUp('AUDIT'));
     assert.equal(await vscode.quickInput.count(), 0);
-    await vscode.waitForNotification(/Backed up and verified AUDIT/);
+    await vscode.waitForNotification(/Backed up and verified 1 stream/);
   });
 
   it("shows the command's picker with its only context if VS Code has discarded the row", async () => {
@@ -137,7 +137,7 @@ describe('a click on a row of a context', () => {
     await vscode.screenshot('lost-row-picker');
     await vscode.pickQuickPick('shop');
     await vscode.pickMany(['AUDIT']);
-    await vscode.waitForNotification(/Backed up and verified AUDIT/);
+    await vscode.waitForNotification(/Backed up and verified 1 stream/);
   });
 
   it('opens the review of a data loss if the rows are reloading', async () => {

@@ -6,6 +6,7 @@ import type { BackupSets } from '../../services/backups/backupSets';
 import type { PruneParameters } from '../../services/backups/backupSetManager';
 import { findLocation } from '../../services/storage/locationSetting';
 import { confirm, pickMany, pickOne, type Choice } from '../../ui/questions/ask';
+import { isRowLost } from '../../ui/questions/lostRow';
 import { describeStoredSize } from '../../ui/texts/describeSource';
 import { describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -141,6 +142,7 @@ async function resolvePruneScope(
   if (path === undefined || folder === undefined) {
     const chosen = await chooseLocation(t('Prune the backups in which location?'), {
       localLabel: t('Local backup folder'),
+      isAlwaysShown: isRowLost(),
       chooseLocal: () => Promise.resolve(listConfiguredBackupFolders(sets)),
     });
     return chosen === undefined ? undefined : { folders: [chosen].flat() };

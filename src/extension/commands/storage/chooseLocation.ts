@@ -1,6 +1,6 @@
 import { readLocations } from '../../services/storage/locationSetting';
 import { t } from '../../ui/l10n';
-import { pickIfSeveral } from '../../ui/questions/ask';
+import { pickOne } from '../../ui/questions/ask';
 
 interface LocationQuestion<Local> {
   /** Label of the item for local folders. */
@@ -12,6 +12,8 @@ interface LocationQuestion<Local> {
   browse?: () => Promise<string | undefined>;
   /** The location to preselect. Default: the item for local folders. */
   current?: string | undefined;
+  /** Whether to prompt even if the local folders are the only choice. Default: false. */
+  isAlwaysShown?: boolean;
 }
 
 /**
@@ -21,14 +23,15 @@ interface LocationQuestion<Local> {
  */
 export async function chooseLocation<Local>(
   question: string,
-  { localLabel, chooseLocal, folders = [], browse, current }: LocationQuestion<Local>,
+  { localLabel, chooseLocal, folders = [], browse, current, isAlwaysShown = false }: LocationQuestion<Local>,
 ): Promise<string | Local | undefined> {
   const others = [
     ...[...folders, ...readLocations().map(({ url }) => url)].map((value) => ({ label: value, value })),
     ...(browse === undefined ? [] : [{ label: t('Choose a Folder…'), value: null }]),
   ];
+  if (others.length === 0 && !isAlwaysShown) return await chooseLocal();
   const choices = [{ label: localLabel, value: '' }, ...others];
-  const chosen = await pickIfSeveral<string | null>(t('Backup Location'), question, choices, current);
+  const chosen = await pickOne<string | null>(t('Backup Location'), question, choices, current);
   if (chosen === null) return await browse?.();
   return chosen === '' ? await chooseLocal() : chosen;
 }
