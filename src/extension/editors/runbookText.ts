@@ -85,7 +85,7 @@ function renderPhases({ context, runbook, offline }: RunbookPage): PageLine[] {
 function renderCompletion(steps: readonly RunbookStep[]): PageLine[] {
   const text = steps.every(({ state }) => state === 'done')
     ? t('The recovery is complete.')
-    : t('The recovery is complete. The remaining steps prepare you for the next failure.');
+    : t('The recovery is complete. Only the steps under "Afterward" remain.');
   return ['', styled('success', text)];
 }
 

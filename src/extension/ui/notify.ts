@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { commands, window } from 'vscode';
 import { isBackupError, isCancelled, messageOf, stepsOfError, type Finding, type PlainError } from '../../engine';
 import { commandId, type CommandTarget } from '../ids';
@@ -16,8 +17,14 @@ export interface NotificationAction {
   title: string;
   /** Runs the action. Any error is shown to the user, so that a button never fails silently. */
   run(): unknown;
-  /** The context whose data loss the action resolves. Its notification is closed once that loss has ended. */
-  lossContext?: string;
+  /** The problem that the action resolves. See {@link Notifier.closeResolved}. */
+  resolves?: Problem;
+}
+
+/** A lasting problem of a context, about which a notification can stay open after it has ended. */
+interface Problem {
+  kind: 'dataLoss' | 'unfinishedOperations';
+  context: string;
 }
 
 /** The text of a notification. A string is its own headline. */
@@ -100,16 +107,18 @@ export class Notifier {
   }
 
   /**
-   * Closes the open notifications of a context's data loss. An extension can only close all notifications together, so
-   * this puts the other warnings and errors back into the notification center.
+   * Closes the open notifications of a problem that has ended. An extension can only close all notifications together,
+   * so this puts the other warnings and errors back into the notification center.
    */
-  async closeDataLossAlarm(context: string): Promise<void> {
-    const others = [...this.open].filter(([, actions]) => actions.every(({ lossContext }) => lossContext !== context));
+  async closeResolved(problem: Problem): Promise<void> {
+    const others = [...this.open].filter(
+      ([, actions]) => !actions.some(({ resolves }) => isDeepStrictEqual(resolves, problem)),
+    );
     if (others.length === this.open.size) return;
     this.open.clear();
     await commands.executeCommand('notifications.clearAll');
     for (const [showAgain] of others) showAgain();
-    await hideDataLossAlarm();
+    await commands.executeCommand('notifications.hideToasts');
   }
 
   showLogAction(): NotificationAction {
@@ -208,7 +217,10 @@ export function createDataLossActions(context: string, lost: readonly LostStream
   if (mismatch?.kind === 'otherAccount') return [createCommandAction(t('Edit Context'), 'editContext', { context })];
   if (mismatch !== undefined) return [createCommandAction(t('Show Backup History'), 'showBackupHistory', { context })];
   return [
-    { ...createCommandAction(t('Restore Lost Streams…'), 'restoreLostStreams', { context }), lossContext: context },
+    {
+      ...createCommandAction(t('Restore Lost Streams…'), 'restoreLostStreams', { context }),
+      resolves: { kind: 'dataLoss', context },
+    },
     createCommandAction(t('Accept Data Loss…'), 'acceptReset', { context }),
   ];
 }

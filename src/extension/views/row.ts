@@ -48,7 +48,7 @@ export abstract class Row implements CommandTarget {
   private loaded: Promise<readonly Row[]> | undefined;
   /** Whether the rendered appearance is out of date, which can happen through the passage of time alone. */
   isOutdated = false;
-  /** Whether loading the children can take so long that the reload of an ancestor must not wait for it. */
+  /** Whether the children need a server or an archive, so that the reload of an ancestor must not wait for them. */
   readonly isSlowToLoad: boolean = false;
   rendering: Rendering = { element: this, latest: this, comparisonCount: 0 };
 

@@ -176,8 +176,10 @@ describe('A stream that a killed operation has left closed', () => {
     await vscode.waitForInputPrompt(/ORDERS/);
     await vscode.typeInput('ORDERS');
     const result = await vscode.waitForNotification(/Merged ORDERS/);
-    await vscode.screenshot('closed-finished');
     assert.equal(await result.locator('.codicon-warning').count(), 0);
+    assert.doesNotMatch((await vscode.notifications()).join(), /unfinished operation/);
+    await vscode.waitForTreeRowRemoval('Contexts', resolveRow);
+    await vscode.screenshot('closed-finished');
     await assertMerged();
   });
 

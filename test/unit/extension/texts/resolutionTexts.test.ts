@@ -137,6 +137,21 @@ describe('the summary of several resolutions', () => {
     assert.deepEqual([headline, needsAttention], ['Resolved 2 of 2 operations in shop.', false]);
   });
 
+  it('is no warning if a merge has only renumbered messages, as its plan stated', () => {
+    const omitted = { filtered: 0, superseded: 0, expired: 0 };
+    const merged = {
+      unit: 'message',
+      returned: 5,
+      kept: 2,
+      omitted,
+      renumbered: { messages: 2, by: 5 },
+      redelivered: 0,
+    };
+    const outcome = { outcome: 'restored', compared: 'equal', differences: [], explained: [], leftBehind: 'nothing' };
+    const streams = [{ name: 'B', restoredAs: 'B', expected: { messages: 7 }, merged, ...outcome }];
+    assert.equal(summarize({ restore: { seconds: 1, streams } } as object).needsAttention, false);
+  });
+
   it('does not report a stream as reopened if its resolution has failed', () => {
     const { headline, text, needsAttention } = summarize({ isResolved: false, warnings: ['B did not reply.'] });
     assert.deepEqual([headline, needsAttention], ['Resolved 1 of 2 operations in shop. B did not reply.', true]);
