@@ -31,10 +31,10 @@ describe('the context groups among the rows of the Backups view', () => {
     assert.match(tooltipOf(files), /Contents: 2 streams, 1 consumer/);
     assert.match(tooltipOf(row(await tree.getChildren(files), /^stream_A/)), /Size: 12 B/);
     assert.deepEqual(await read(/^prod/, /^Exported files/), [
+      'Previous configurations | 1',
       'stream_A.json',
       'stream_A_consumer_C.json',
       'stream_B.json',
-      'Previous configurations | 1',
     ]);
     const undoPath = [/^prod/, /^Exported files/, /^Previous configurations/];
     assert.match((await read(...undoPath)).join(), /^Before 2026-11-2\d \d\d:\d\d:00$/);

@@ -4,13 +4,13 @@ import {
   needsConfirmation,
   originStreamNamesOf,
   toBackupError,
+  unknownDifferences,
   type BackupError,
   type Deployment,
+  type MessagesAtStake,
   type PlannedStream,
   type RestorePlan,
   type StreamRepair,
-  unknownDifferences,
-  type MessagesAtStake,
   type StreamDifferences,
 } from '../../../../engine';
 import type { ReviewMessage, RowAction, RowId } from '../../../../webview/protocol/restoreReview';
