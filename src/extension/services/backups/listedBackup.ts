@@ -5,7 +5,7 @@ import {
   type SetChanges,
   type SetDrills,
   type SourceConfiguration,
-  SourceStream,
+  type SourceStream,
 } from '../../../engine';
 import { t } from '../../ui/l10n';
 import type { Condition } from './verifications';

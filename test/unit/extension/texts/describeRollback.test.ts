@@ -5,8 +5,7 @@ import { describeRollback } from '../../../../src/extension/commands/rollBack/de
 describe('the dialog of a rollback', () => {
   const figures = { kept: 9, dropped: 5, firstDroppedSeq: 11n, isGrowing: false, canReuseSequences: false };
   const server = { addresses: ['nats.example.com:4222'], created: new Map(), apiPrefix: '', serverId: '' };
-  const describeWith = (...warnings: PlanWarning[]) =>
-    describeRollback({ ...figures, server, warnings }, false);
+  const describeWith = (...warnings: PlanWarning[]) => describeRollback({ ...figures, server, warnings }, false);
   const cautionsOf = (text = '') => text.match(/(?<=^• ).*/gm);
 
   it('states each kind of caution once, and leaves the rest to the details', () => {
