@@ -127,6 +127,7 @@ describe('Recovery view in the workbench', () => {
     await vscode.review.waitFor(/SAVED.*No response.*This deletes SAVED on the server\. No backup will be taken/s);
     await vscode.screenshotInBothThemes('recovery-give-up');
     await vscode.review.press('Delete and Replace');
+    await vscode.answerDialog('Delete Without Backup');
     await vscode.screenshot('recovery-restore');
     await vscode.typeInput('SAVED');
     await vscode.waitForNotification(/Restored SAVED into shop: 1 message.*which did not respond, was deleted/);
@@ -170,6 +171,7 @@ describe('Recovery view in the workbench', () => {
     await vscode.review.waitFor(/as COPIED.*This deletes COPIED on the server/);
     await vscode.screenshot('promotion-restore');
     await vscode.review.press('Delete and Replace');
+    await vscode.answerDialog('Delete Without Backup');
     await vscode.typeInput('COPIED');
     await vscode.waitForNotification(/Restored COPIED into shop: 1 message.*which did not respond, was deleted/);
     await vscode.clickNotification(/step 2 of \d is done/, 'Next Step…');

@@ -56,6 +56,7 @@ describe('Removing a lost server in the workbench', () => {
       'Replace without a backup',
       /This deletes SAVED on the server\. No backup will be taken/,
     );
+    await vscode.answerDialog('Delete Without Backup');
     await vscode.typeInput('SAVED');
     await vscode.waitForNotification(/Restored SAVED into shop/);
 
