@@ -31,14 +31,17 @@ describe('the context groups among the rows of the Backups view', () => {
     assert.match(tooltipOf(files), /Contents: 2 streams, 1 consumer/);
     assert.match(tooltipOf(row(await tree.getChildren(files), /^stream_A/)), /Size: 12 B/);
     assert.deepEqual(await read(/^prod/, /^Exported files/), [
+      'Previous configurations | 1',
       'stream_A.json',
       'stream_A_consumer_C.json',
       'stream_B.json',
-      'Previous configurations | 1',
     ]);
     const undoPath = [/^prod/, /^Exported files/, /^Previous configurations/];
     assert.match((await read(...undoPath)).join(), /^Before 2026-11-2\d \d\d:\d\d:00$/);
     assert.deepEqual(await read(...undoPath, /^Before/), ['stream_A.json']);
+    writeFileSync(join(context, 'config', 'payments.json'), '{"name":"PAYMENTS","subjects":["payments"]}');
+    await eventually(async () => assert.deepEqual(await read(/^prod/), ['Exported files | 3 streams']));
+    assert.ok((await read(/^prod/, /^Exported files/)).includes('payments.json'));
     rmSync(join(context, 'config'), { recursive: true });
     await eventually(async () => assert.deepEqual(await read(/^prod/), ['Previous configurations | 1']));
   });

@@ -233,8 +233,8 @@ describe('the rows of the Backups view', () => {
       assert.deepEqual(await readLabels(), ['TIME, damaged']);
     });
     const collapsedRow = row(await readLocalRows(), anySetRow);
-    await collapsedRow.children();
-    collapsedRow.isCollapsed = true;
+    await tree.getChildren(collapsedRow);
+    tree.handleCollapse(collapsedRow);
     await createOrdersSet();
     await eventually(async () => assert.equal((await sets.listAll()).filter(({ kind }) => kind === 'set').length, 2));
     await tree.reload();
@@ -277,7 +277,7 @@ describe('the rows of the Backups view', () => {
     symlinkSync(outsideFolder, join(backupFolder, 'local'), 'junction');
     assert.deepEqual(await readRowTexts(tree), []);
     const path = await createOrdersSet();
-    await eventually(async () => assert.deepEqual(await readLocalTexts(/1 stream/), ['ORDERS | 3 messages']));
+    await eventually(async () => assert.deepEqual(await readLocalTexts(/\| ORDERS$/), ['ORDERS | 3 messages']));
     rmSync(path, { recursive: true });
     await eventually(async () => assert.deepEqual(await readRowTexts(tree), []));
   });

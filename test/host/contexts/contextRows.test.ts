@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
+import { RetentionPolicy } from 'nats';
 import { env, extensions } from 'vscode';
 import { writeFileSync } from 'node:fs';
 import { workspace } from 'vscode';
+import { withApplyMark } from '../../../src/engine/config/fields/marks';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
 import { eventually } from '../../support/eventually';
@@ -111,6 +113,18 @@ describe('Contexts tree rows', () => {
     assertNoSecret(tooltip, { ...seed, secrets: [...seed.secrets, 'ss/word'] }, 'a tooltip');
   });
 
+  it('mark the streams and the context of an apply that did not finish', async () => {
+    const { url } = await startServer({});
+    await withClient(url, async (_, jsm) => {
+      await jsm.streams.add(withApplyMark({ name: 'CLOSED', subjects: ['closed'] }, ['subjects']));
+      await jsm.streams.add(withApplyMark({ name: 'OPEN', retention: RetentionPolicy.Interest }, ['retention']));
+    });
+    const tree = openTree({ shop: { url } });
+    assert.deepEqual((await tree.rows('shop')).slice(2), ['CLOSED | rejects publishers', 'OPEN | unfinished apply']);
+    assert.deepEqual(await tree.rows(), ['shop | unfinished apply']);
+    assert.match(await tree.tooltip('shop', 'OPEN'), /temporary values for retention.*apply the same files again/);
+  });
+
   it('describe the account and each kind of stream and consumer', async () => {
     const { url } = await startServer({ config: accounts });
     await createStreamsOfEveryKind(url, shopUser);
@@ -120,8 +134,8 @@ describe('Contexts tree rows', () => {
         'Account | 7 streams · 1.3 MiB',
         'Configuration files | click to export',
         'CACHE | 1 message',
-        'KV_settings | 1 message',
-        'OBJ_photos | 4 messages',
+        'KV_settings | 1 key',
+        'OBJ_photos | 293 KiB',
         'ORDERS | 1.2K messages',
         'ORDERS_COPY | 1.2K messages',
         'TOGETHER | 1.2K messages',

@@ -17,7 +17,7 @@ import type { AbandonedWork, Operations } from '../../services/runs/operations';
 import { countOf, formatFirstNames, joinFirstStreams } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createStepActions, type Notifier } from '../../ui/notify';
-import { confirm, pickMany, pickOne, type Choice } from '../../ui/questions/ask';
+import { confirm, pickMany, pickIfSeveral, pickOne, type Choice } from '../../ui/questions/ask';
 import { splitSentences } from '../../ui/shortenNotification';
 import { operationLabel } from '../../ui/texts/operationLabel';
 import { WritePrompts } from '../contexts/writePrompts';
@@ -127,7 +127,8 @@ export class OperationPrompts {
       },
     }));
     const actions = choices.length > 0 && work.unrecorded.length === 0 ? choices : [createResolveAction(context)];
-    this.notifier.prompt(describeAbandonedWork(context, work), ...actions);
+    const resolves = { kind: 'unfinishedOperations', context } as const;
+    this.notifier.prompt(describeAbandonedWork(context, work), ...actions.map((action) => ({ ...action, resolves })));
   }
 
   /** @param unrecorded The closed streams that have no record, and are therefore resolved separately. */
@@ -222,6 +223,7 @@ export class OperationPrompts {
     await this.operations.reload();
     const summary = summarizeResolutions(context, planned.plans, { results, seconds, resolution }, formatPath);
     const remaining = this.operations.abandoned.get(context);
+    if (remaining === undefined) await this.notifier.closeResolved({ kind: 'unfinishedOperations', context });
     const { unreached } = results.find((each) => each.unreached) ?? {};
     if (unreached !== undefined) {
       const rest = t('The interrupted run had not reached {0}.', joinFirstStreams(unreached.streams, maxNames));
@@ -244,9 +246,7 @@ export class OperationPrompts {
 
 async function chooseContext(contexts: readonly string[]): Promise<string | undefined> {
   const choices = contexts.map((value) => ({ label: value, value }));
-  return contexts.length === 1
-    ? contexts[0]
-    : await pickOne(t('Resolve Unfinished Operation'), t('Select a context'), choices);
+  return await pickIfSeveral(t('Resolve Unfinished Operation'), t('Select a context'), choices);
 }
 
 function createReopenChoice(streams: string[]): Choice<'reopen'> {

@@ -6,6 +6,7 @@ import type { BackupSets } from '../../services/backups/backupSets';
 import type { PruneParameters } from '../../services/backups/backupSetManager';
 import { findLocation } from '../../services/storage/locationSetting';
 import { confirm, pickMany, pickOne, type Choice } from '../../ui/questions/ask';
+import { isRowLost } from '../../ui/questions/lostRow';
 import { describeStoredSize } from '../../ui/texts/describeSource';
 import { describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -141,6 +142,7 @@ async function resolvePruneScope(
   if (path === undefined || folder === undefined) {
     const chosen = await chooseLocation(t('Prune the backups in which location?'), {
       localLabel: t('Local backup folder'),
+      isAlwaysShown: isRowLost(),
       chooseLocal: () => Promise.resolve(listConfiguredBackupFolders(sets)),
     });
     return chosen === undefined ? undefined : { folders: [chosen].flat() };
@@ -165,6 +167,7 @@ function buildSetChoice(set: PrunedSet, subfolder: string, now: number): Choice<
       isKept ? t('kept') : action === 'reduce' ? t('only reduced') : '',
       condition === 'damaged' ? t('damaged') : '',
       condition === 'incomplete' ? t('incomplete') : '',
+      set.isEncrypted && t('encrypted'),
       name,
       context,
       subfolder === '' || subfolder === context ? '' : t('in folder {0}', subfolder),

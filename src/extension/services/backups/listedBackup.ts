@@ -4,6 +4,7 @@ import {
   type FoundBackup,
   type SetChanges,
   type SetDrills,
+  type SourceConfiguration,
   type SourceStream,
 } from '../../../engine';
 import { t } from '../../ui/l10n';
@@ -33,6 +34,8 @@ export type ListedBackup = FoundBackup & {
   added?: number;
   /** For a set, its recorded drill outcomes. Absent if there are none. */
   drills?: SetDrills;
+  /** For a folder of exported files, the configurations that its counts omit, because their files have other names. */
+  otherConfigurations?: readonly SourceConfiguration[];
   /** For a `streamFolder`, the stream that its files describe. */
   stream?: SourceStream;
   /** Set for a `streamFolder` that has only the values that a restore of keys or objects overwrote. */

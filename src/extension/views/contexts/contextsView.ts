@@ -8,15 +8,16 @@ import type { LiveUpdates } from '../../services/contexts/liveUpdates';
 import { Disposables } from '../../services/disposables';
 import type { RefreshRequest, RefreshRequests } from '../../services/refreshRequests';
 import { createCommandTarget } from '../../ui/commandTarget';
+import { withViewProgress } from '../../ui/progress';
+import { maxIndividualRedraws } from '../findChangedRows';
 import type { Row } from '../row';
 import { createRowView, RowTree } from '../rowTree';
 import { ContextRow } from './contextRow';
 import { createContextsBadge } from './contextsBadge';
 import { registerMarkDecorations } from './decorations';
 import { ExpandedRowTracker, type UpdateContext } from './expandedRowTracker';
-import { FileOnlyRow } from './filesRow';
 import { previewSelectedStream } from './previewSelectedStream';
-import { maxIndividualRedraws, type ContextsViewServices } from './rowServices';
+import type { ContextsViewServices } from './rowServices';
 
 /** The tree of the Contexts view, which service events keep up to date. */
 export class ContextsTree extends RowTree {
@@ -33,7 +34,7 @@ export class ContextsTree extends RowTree {
     if (operations) this.listeners.add(operations.onDidChangeClosedStreams((context) => this.redrawContext(context)));
     if (losses) this.listeners.add(losses.onDidChange((context) => this.redrawContext(context)));
     if (schedules) this.listeners.add(schedules.onDidChange((context) => this.redrawContext(context)));
-    this.listeners.add(drift.onDidChange((change) => void this.handleDriftChange(change)));
+    this.listeners.add(drift.onDidChange((change) => this.handleDriftChange(change)));
     this.listeners.add(lastBackups.onDidChange((change) => this.handleBackupsChange(change)));
     this.listeners.add(contexts.onDidChange((change) => this.handleContextsChange(change)));
     this.listeners.add(connections.guard.onDidChange(() => this.redraw()));
@@ -47,6 +48,12 @@ export class ContextsTree extends RowTree {
 
   async findContextRow(context: string): Promise<Row | undefined> {
     return (await this.loadContextRows()).find((row) => row.context === context);
+  }
+
+  override async listChildren(row: Row): Promise<readonly Row[]> {
+    // VS Code shows no progress while it still has the earlier rows.
+    const isReloading = row instanceof ContextRow && !row.isLoaded && row.rendering.children !== undefined;
+    return await (isReloading ? withViewProgress(viewIds.contexts, () => row.children()) : row.children());
   }
 
   override dispose(): void {
@@ -79,21 +86,13 @@ export class ContextsTree extends RowTree {
   }
 
   /** Renders the rows affected by a drift change, without querying the server. */
-  private async handleDriftChange({ context, names, hasFolderChanged: folder }: DriftChange): Promise<void> {
+  private handleDriftChange({ context, names, hasFolderChanged }: DriftChange): void {
     const row = this.rows.get(context);
     if (row === undefined || !row.isLoaded) return;
-    // A consumer has no row until its stream is expanded.
-    const shown = names.filter(({ stream, consumer }) => consumer === undefined || row.streamRow(stream)?.isLoaded);
-    if (folder || shown.length > maxIndividualRedraws) return this.redraw(row);
+    const streams = new Set(names.map(({ stream }) => stream));
+    if (hasFolderChanged || streams.size > maxIndividualRedraws) return this.redraw(row);
     this.redraw(row.files);
-    for (const { stream, consumer } of shown) {
-      const streamRow = row.streamRow(stream);
-      const consumerRow = consumer === undefined ? undefined : await streamRow?.consumerRow(consumer);
-      // The row of a consumer that exists only in files is added or removed, so render its stream instead.
-      const canRedrawInPlace = consumerRow !== undefined && !(consumerRow instanceof FileOnlyRow);
-      const changed = canRedrawInPlace ? consumerRow : streamRow;
-      if (changed !== undefined) this.redraw(changed);
-    }
+    for (const streamRow of [...streams].flatMap((stream) => row.streamRow(stream) ?? [])) this.redraw(streamRow);
   }
 
   private handleBackupsChange({ context, streams }: LastBackupsChange): void {
@@ -181,6 +180,8 @@ export function createContextsView(
   );
   const reveal = async (context: string) => {
     for (let attempt = 0; attempt < maxRevealAttempts && !openRows.isExpanded(context); attempt += 1) {
+      // VS Code can reveal only a row that has been announced.
+      await tree.reload();
       const row = await tree.findContextRow(context);
       if (row !== undefined) await view.reveal(row, { expand: true, select: false }).then(undefined, () => undefined);
     }

@@ -1,5 +1,6 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import {
+  findUnfinishedApply,
   hasLoadingSubject,
   hasPlaceholderSubject,
   isProbeName,
@@ -14,7 +15,8 @@ import {
 import { bucketOf, isLeaderless } from '../../../engine/helpers';
 import { streamClickCommandId } from '../../ids';
 import { streamKindOf, streamKindNames, type StreamKind } from '../../ui/texts/describeAccount';
-import { abbreviateMessageCount, countOf } from '../../ui/format';
+import { describeStreamContents } from '../../ui/texts/describeStreamContents';
+import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
@@ -23,6 +25,7 @@ import { Row } from '../row';
 import { ConsumerRows } from './consumerRows';
 import {
   closedMark,
+  consumerDriftMarkOf,
   createMarkUri,
   driftMarkOf,
   driftNoteOf,
@@ -107,6 +110,7 @@ export class StreamRow extends Row {
             findStreamReplicaProblem(info),
             overdue,
             driftNoteOf(drift),
+            this.consumerMark && { ...this.consumerMark, icon: 'git-compare' },
           ],
           backup,
         });
@@ -121,12 +125,6 @@ export class StreamRow extends Row {
     const onlyInFiles = this.services.drift.consumersOnlyInFiles(this.context, this.stream);
     const fileRows = await createFileOnlyRows(this, onlyInFiles, this.services);
     return [...(this.childRows?.rows ?? fallbackRows), ...fileRows];
-  }
-
-  /** Returns the row of a consumer, if the consumers have been listed. */
-  async consumerRow(consumer: string): Promise<Row | undefined> {
-    if (!this.isLoaded) return undefined;
-    return (await this.children()).find((row) => row.consumer === consumer);
   }
 
   override clearChildren(): void {
@@ -170,14 +168,18 @@ export class StreamRow extends Row {
     if (isProbeName(this.stream)) return undefined;
     const replicaProblem = findStreamReplicaProblem(this.info);
     // Failures take precedence over drift.
-    return this.closedMark ?? this.createLossMark(backup) ?? replicaProblem ?? driftMarkOf(this.drift);
+    return (
+      this.closedMark ?? this.createLossMark(backup) ?? replicaProblem ?? driftMarkOf(this.drift) ?? this.consumerMark
+    );
   }
 
   private get closedMark(): RowMark | undefined {
     const config = this.info?.config;
     if (config !== undefined && hasLoadingSubject(config)) return loadedMark;
     const isClosed = config === undefined ? this.isFenced : hasPlaceholderSubject(config);
-    return isClosed ? closedMark : undefined;
+    if (isClosed) return closedMark;
+    const apply = config && findUnfinishedApply(config);
+    return apply && { kind: 'closed', text: apply.text, ...(!apply.isClosed && { label: t('unfinished apply') }) };
   }
 
   /** The stream's own state can show a loss before the check of the whole context has a plan for it. */
@@ -187,6 +189,10 @@ export class StreamRow extends Row {
 
   private get drift() {
     return this.services.drift.of(this.context, { stream: this.stream });
+  }
+
+  private get consumerMark(): RowMark | undefined {
+    return consumerDriftMarkOf(this.services.drift.reportOf(this.context)?.driftingConsumers.get(this.stream));
   }
 
   private get isOverdue(): boolean {
@@ -203,7 +209,7 @@ export class StreamRow extends Row {
     return backup?.reset !== undefined && losses?.isHidden(context) ? withoutReset(backup) : backup;
   }
 
-  /** Returns the stream's worst problem, or else its message count. */
+  /** Returns the stream's worst problem, or else its contents. */
   private describe(mark: RowMark | undefined, backup: VerifiedBackup | undefined): string {
     if (isProbeName(this.stream)) return t('safe to delete');
     if (mark?.kind === 'reset' || mark?.kind === 'closed') return labelOfMark(mark);
@@ -215,7 +221,7 @@ export class StreamRow extends Row {
     const hasUnreadLocations = this.services.lastBackups.unreadLocationsOf(this.context).length > 0;
     return hasUnreadLocations && latestBackupOf(backup) === undefined
       ? t('backup unknown')
-      : abbreviateMessageCount(this.info.state.messages);
+      : describeStreamContents(this.stream, this.info.state);
   }
 
   protected override async load(): Promise<readonly Row[]> {
