@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import { commands, window } from 'vscode';
 import { isBackupError, isCancelled, messageOf, stepsOfError, type Finding, type PlainError } from '../../engine';
 import { commandId, type CommandTarget } from '../ids';
@@ -17,14 +16,6 @@ export interface NotificationAction {
   title: string;
   /** Runs the action. Any error is shown to the user, so that a button never fails silently. */
   run(): unknown;
-  /** The problem that the action resolves. See {@link Notifier.closeResolved}. */
-  resolves?: Problem;
-}
-
-/** A lasting problem of a context, about which a notification can stay open after it has ended. */
-interface Problem {
-  kind: 'dataLoss' | 'unfinishedOperations';
-  context: string;
 }
 
 /** The text of a notification. A string is its own headline. */
@@ -45,9 +36,6 @@ type ShowMessage = typeof window.showErrorMessage;
  * Details_ opens the full text with all actions. Pass the action for the next step first.
  */
 export class Notifier {
-  /** The warnings and errors that the user has not closed, each with the function that shows it again. */
-  private readonly open = new Map<() => void, readonly NotificationAction[]>();
-
   constructor(private readonly log: Log) {}
 
   /**
@@ -106,21 +94,6 @@ export class Notifier {
     else this.info(summary, ...actions);
   }
 
-  /**
-   * Closes the open notifications of a problem that has ended. An extension can only close all notifications together,
-   * so this puts the other warnings and errors back into the notification center.
-   */
-  async closeResolved(problem: Problem): Promise<void> {
-    const others = [...this.open].filter(
-      ([, actions]) => !actions.some(({ resolves }) => isDeepStrictEqual(resolves, problem)),
-    );
-    if (others.length === this.open.size) return;
-    this.open.clear();
-    await commands.executeCommand('notifications.clearAll');
-    for (const [showAgain] of others) showAgain();
-    await commands.executeCommand('notifications.hideToasts');
-  }
-
   showLogAction(): NotificationAction {
     return { title: t('Show Log'), run: () => this.log.show() };
   }
@@ -137,14 +110,8 @@ export class Notifier {
     const hasRoom =
       actions.length <= maxButtons && actions.map(({ title }) => title).join('').length <= maxButtonCharacters;
     const isComplete = text === fullText || (typeof message !== 'string' && message.isHeadlineComplete);
-    const showAgain = () => this.showNotification(show, message, actions, primaryCount);
-    const showText = async (titles: string[]) => {
-      if (show !== window.showInformationMessage) this.open.set(showAgain, actions);
-      const chosen = await show(text, ...titles);
-      this.open.delete(showAgain);
-      return chosen;
-    };
-    if (isComplete && (hasRoom || actions.length <= primaryCount)) return this.offer(actions, showText);
+    if (isComplete && (hasRoom || actions.length <= primaryCount))
+      return this.offer(actions, (titles) => show(text, ...titles));
     const showLog = this.showLogAction();
     const steps = actions.filter(({ title }) => title !== showLog.title);
     // Any button closes the notification, so the dialog repeats the other buttons.
@@ -152,7 +119,9 @@ export class Notifier {
       const { title, detail } = arrangeDetails(fullText);
       this.offer([...steps, showLog], (titles) => show(title, { modal: true, detail }, ...titles));
     };
-    this.offer([...steps.slice(0, primaryCount), { title: t('Show Details'), run: showDetails }], showText);
+    this.offer([...steps.slice(0, primaryCount), { title: t('Show Details'), run: showDetails }], (titles) =>
+      show(text, ...titles),
+    );
   }
 
   /** Shows the titles of the actions as buttons, and runs the chosen action. */
@@ -217,10 +186,7 @@ export function createDataLossActions(context: string, lost: readonly LostStream
   if (mismatch?.kind === 'otherAccount') return [createCommandAction(t('Edit Context'), 'editContext', { context })];
   if (mismatch !== undefined) return [createCommandAction(t('Show Backup History'), 'showBackupHistory', { context })];
   return [
-    {
-      ...createCommandAction(t('Restore Lost Streams…'), 'restoreLostStreams', { context }),
-      resolves: { kind: 'dataLoss', context },
-    },
+    createCommandAction(t('Restore Lost Streams…'), 'restoreLostStreams', { context }),
     createCommandAction(t('Accept Data Loss…'), 'acceptReset', { context }),
   ];
 }

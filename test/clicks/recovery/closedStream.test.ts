@@ -177,7 +177,6 @@ describe('A stream that a killed operation has left closed', () => {
     await vscode.typeInput('ORDERS');
     const result = await vscode.waitForNotification(/Merged ORDERS/);
     assert.equal(await result.locator('.codicon-warning').count(), 0);
-    assert.doesNotMatch((await vscode.notifications()).join(), /unfinished operation/);
     await vscode.waitForTreeRowRemoval('Contexts', resolveRow);
     await vscode.screenshot('closed-finished');
     await assertMerged();

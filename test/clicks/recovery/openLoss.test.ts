@@ -6,7 +6,6 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { newestVersion } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
-import { notificationCenterShortcut } from '../../support/vscode/notifications';
 import { openWithContexts } from '../../support/vscode/openWithContexts';
 
 describe('the workbench while a data loss is open', () => {
@@ -31,7 +30,7 @@ describe('the workbench while a data loss is open', () => {
     return { server, vscode };
   }
 
-  it('raises the alarm if the Recovery view finds the loss, hides it when the repair starts, and closes it afterward', async () => {
+  it('raises the alarm if the Recovery view finds the loss, and hides it when the repair starts', async () => {
     const { vscode } = await startScenario();
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
     const alarm = await vscode.waitForNotification(/1 stream lost data in shop: ORDERS/);
@@ -40,13 +39,6 @@ describe('the workbench while a data loss is open', () => {
     await vscode.review.waitFor(/will be restored/);
     await vscode.screenshot('open-loss-review');
     assert.equal(await alarm.isVisible(), false);
-    await vscode.review.repair('Restore', 'shop');
-    await vscode.waitForNotification(/Restored ORDERS into shop/);
-    await vscode.page.keyboard.press(notificationCenterShortcut);
-    await vscode.page.locator('.notifications-center.visible').waitFor();
-    await vscode.waitForNotification(/Restored ORDERS into shop/);
-    await vscode.screenshot('open-loss-closed');
-    assert.doesNotMatch((await vscode.notifications()).join(), /lost data/);
   });
 
   it('reports a backup as a success, offers a schedule, and shows a lost connection', async () => {

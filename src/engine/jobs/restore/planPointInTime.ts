@@ -1,4 +1,4 @@
-import { hasNote, textOfWarning } from '../run/planNotes';
+import { hasNote, toDetail, type PlanWarning } from '../run/planNotes';
 import { createTemporaryFolder } from '../../disk/temporary/temporaryFolder';
 import { BackupError } from '../../errors';
 import type { MessageFilter, StreamConfig } from '../../model';
@@ -29,7 +29,7 @@ export interface PointInTimePlan {
   isGrowing: boolean;
   /** Whether the stream would end without a message, which the next sequence `backup` avoids. */
   canReuseSequences: boolean;
-  warnings: string[];
+  warnings: PlanWarning[];
 }
 
 /** The replace that rolls a stream back, planned from one backup of it. */
@@ -110,8 +110,8 @@ export async function planCut(
     }
     const warnings = [
       ...describeDeletionGuards(upload.config),
-      ...planned.warnings.map(textOfWarning),
-      ...(planned.expected.consumers > 0 ? [redeliveryWarning] : []),
+      ...planned.warnings,
+      ...(planned.expected.consumers > 0 ? [toDetail(redeliveryWarning)] : []),
       describeClientRestart([planned]) ?? [],
     ].flat();
     const isGrowing = replaces.state.lastSeq > (upload.rewritten?.original.lastSeq ?? 0n);

@@ -127,8 +127,7 @@ export class OperationPrompts {
       },
     }));
     const actions = choices.length > 0 && work.unrecorded.length === 0 ? choices : [createResolveAction(context)];
-    const resolves = { kind: 'unfinishedOperations', context } as const;
-    this.notifier.prompt(describeAbandonedWork(context, work), ...actions.map((action) => ({ ...action, resolves })));
+    this.notifier.prompt(describeAbandonedWork(context, work), ...actions);
   }
 
   /** @param unrecorded The closed streams that have no record, and are therefore resolved separately. */
@@ -223,7 +222,6 @@ export class OperationPrompts {
     await this.operations.reload();
     const summary = summarizeResolutions(context, planned.plans, { results, seconds, resolution }, formatPath);
     const remaining = this.operations.abandoned.get(context);
-    if (remaining === undefined) await this.notifier.closeResolved({ kind: 'unfinishedOperations', context });
     const { unreached } = results.find((each) => each.unreached) ?? {};
     if (unreached !== undefined) {
       const rest = t('The interrupted run had not reached {0}.', joinFirstStreams(unreached.streams, maxNames));

@@ -62,8 +62,6 @@ export function createAcceptResetCommand(
       const { streams } = await resets.accept(unresolvedResets, names);
       if (streams.length === 0)
         throw new BackupError('changedMeanwhile', t('The data loss was already repaired or accepted.'));
-      if (streams.length === unresolvedResets.streams.length)
-        await notifier.closeResolved({ kind: 'dataLoss', context });
       const backUp = createCommandAction(t('Back Up Account'), 'backupAccount', { context });
       notifier.info(t('Accepted the data loss of {0}.', formatStreamNameOrCount(streams)), backUp);
     },

@@ -66,7 +66,7 @@ async function reviewRepair(
     const found = await transfers.run(context, { title }, (target, ctx) =>
       compareWithBackups({ ...request, ...target }, ctx),
     );
-    if ((await losses.check(context)).length === 0) await notifier.closeResolved({ kind: 'dataLoss', context });
+    await losses.check(context);
     return found;
   };
   const comparison = await compare(false);

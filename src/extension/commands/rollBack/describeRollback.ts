@@ -10,14 +10,15 @@ import { escapeInvisible } from '../../../engine/helpers';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
-type DescribedPlan = Omit<PointInTimePlan, 'warnings'> & { warnings: readonly PlanWarning[] };
-
 /**
  * Returns the text of a rollback's dialog. `full` has every warning, and is undefined if `brief` leaves nothing out.
  *
  * @param hasGrown Whether the stream has received more messages than an earlier plan would have dropped.
  */
-export function describeRollback(plan: DescribedPlan, hasGrown: boolean): { brief: string; full: string | undefined } {
+export function describeRollback(
+  plan: PointInTimePlan,
+  hasGrown: boolean,
+): { brief: string; full: string | undefined } {
   const { kept, dropped, firstDroppedSeq, isGrowing, warnings, server } = plan;
   const describe = (cautions: readonly string[]) =>
     [

@@ -27,9 +27,13 @@ for (const version of natsServerVersions.slice(-2))
     let url: string;
     let relay: Relay;
 
-    async function lose<T extends { url: string }>(servers: T, { replicas = 1, hasWorker = false } = {}): Promise<T> {
+    async function lose<T extends { url: string }>(
+      servers: T,
+      { replicas = 1, hasWorker = false, keepsFormat = isV2 } = {},
+    ): Promise<T> {
       ({ url } = servers);
-      for (const name of names) await createBigStream(url, { name, megabytes: name === 'BIG' ? 16 : 1, replicas });
+      for (const name of names)
+        await createBigStream(url, { name, megabytes: name === 'BIG' ? 16 : 1, replicas, keepsFormat });
       if (hasWorker) {
         await withClient(url, (_, jsm) =>
           jsm.consumers.add('BIG', { durable_name: 'worker', ack_policy: AckPolicy.Explicit }),
@@ -62,6 +66,12 @@ for (const version of natsServerVersions.slice(-2))
         if (isV2) await followAdvice(output);
         assert.deepEqual(await countMessages(), complete);
       });
+
+    it('uploads a converted stream again after a dropped link, because it has left nothing', async () => {
+      await lose(await link.startServer(), { keepsFormat: false });
+      await run(0, () => relay.dropFor(3000));
+      assert.deepEqual(await countMessages(), complete);
+    });
 
     for (const replicas of [1, 3])
       it(`uploads an R${replicas} stream to a cluster again after a dropped link @versions`, async () => {

@@ -5,6 +5,7 @@ import { findOperations } from '../../../../src/engine/jobs/journal/findOperatio
 import { planPointInTime } from '../../../../src/engine/jobs/restore/planPointInTime';
 import { rollBackToPoint, type RollBackRequest } from '../../../../src/engine/jobs/restore/rollBackToPoint';
 import type { OperationContext } from '../../../../src/engine/jobs/run/operationContext';
+import { textOfWarning } from '../../../../src/engine/jobs/run/planNotes';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,
@@ -97,7 +98,7 @@ eachServerTiered('rolling a stream back', (server) => {
 
     it('plans without changing the stream or keeping a backup', async () => {
       const before = await readStream(url(), 'ORDERS');
-      const text = (await plan()).warnings.join('\n');
+      const text = (await plan()).warnings.map(textOfWarning).join('\n');
       assert.match(
         text,
         /Consumer AHEAD \(at sequence 15, 5 unacknowledged messages dropped\) keeps its position\. It may already/,
@@ -154,7 +155,7 @@ eachServerTiered('rolling a stream back', (server) => {
 
     it('warns if the stream forbids removing messages', async () => {
       await withClient(url(), (_, jsm) => jsm.streams.update('ORDERS', { max_msgs: -1, deny_purge: true }));
-      assert.match((await plan()).warnings[0] ?? '', /forbids removing messages \(deny_purge/);
+      assert.match(textOfWarning((await plan()).warnings[0] ?? ''), /forbids removing messages \(deny_purge/);
     });
 
     it('can drop every message without reusing a sequence', async () => {
@@ -189,7 +190,10 @@ eachServerTiered('rolling a stream back', (server) => {
       });
       try {
         await eventually(async () => assert.equal((await readStream(url(), 'MIRROR')).messages.length, 14));
-        assert.match((await plan()).warnings.join('\n'), /already copied to ALL and MIRROR stay there/);
+        assert.match(
+          (await plan()).warnings.map(textOfWarning).join('\n'),
+          /already copied to ALL and MIRROR stay there/,
+        );
         assert.match((await run()).streams[0]?.nextSteps?.join('\n') ?? '', /already copied to ALL and MIRROR/);
         await assert.rejects(plan({ stream: 'MIRROR' }), /it is a mirror and must hold the same messages/);
         await assert.rejects(run({ stream: 'ALL', confirmed: ['ALL'] }), /it has sources and would fetch/);

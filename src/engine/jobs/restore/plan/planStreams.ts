@@ -98,7 +98,7 @@ async function planStream(
       loss ?? [],
       isConverted ? describeConversion(upload) : [],
       incompleteWarnings,
-      describeFilterEffects(upload),
+      describeFilterEffects(upload, request.hasCurrentSource),
       describeConsumerStarts(upload, server.rules),
     ].flat();
     return {

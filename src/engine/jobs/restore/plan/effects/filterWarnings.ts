@@ -1,5 +1,6 @@
 import type { ConsumerSnapshot, MessageFilter, StreamConfig } from '../../../../model';
 import { countOf, formatFirstNames } from '../../../../util/text/format';
+import { toDetail, type PlanWarning } from '../../../run/planNotes';
 import { describeSplitBatch } from '../../rewrite/parseMessageFilter';
 import { findStoredBucket } from '../../rewrite/renameBucket';
 import type { RewrittenArchive } from '../../rewrite/rewriteArchive';
@@ -8,8 +9,13 @@ import type { PlannedUpload } from '../restorePlan';
 /** Maximum number of consumers that one warning names. */
 const maxListedConsumers = 20;
 
-/** Returns the plan's warnings about a filter: its effect on the stream and on each consumer, and its limits. */
-export function describeFilterEffects(upload: PlannedUpload): string[] {
+/**
+ * Returns the plan's warnings about a filter: its effect on the stream and on each consumer, and its limits.
+ *
+ * @param isRollback Whether the user cuts a live stream. The warnings that apply to every cut are then details.
+ */
+export function describeFilterEffects(upload: PlannedUpload, isRollback = false): PlanWarning[] {
+  const routine = (text: string) => (isRollback ? toDetail(text) : text);
   const { config, summary, rewritten } = upload;
   const filter = rewritten?.changes.filter;
   if (rewritten === undefined || filter === undefined) return describeSplitBatch(rewritten?.batchStart);
@@ -17,8 +23,10 @@ export function describeFilterEffects(upload: PlannedUpload): string[] {
     filter.until === undefined
       ? []
       : [
-          'Messages that were overwritten, deleted or expired before the backup cannot come back from it, even if ' +
-            'they existed at the chosen point. An earlier backup may have them.',
+          routine(
+            'Messages that were overwritten, deleted or expired before the backup cannot come back from it, even if ' +
+              'they existed at the chosen point. An earlier backup may have them.',
+          ),
         ];
   if (rewritten.dropped === 0) return ['The filter drops no message of the backup.', ...limit];
   return [
@@ -31,7 +39,9 @@ export function describeFilterEffects(upload: PlannedUpload): string[] {
           `New messages start at sequence ${summary.lastSeq + 1n}, and consumers that had passed that sequence move back to it.`,
         ]
       : [
-          `The sequences of dropped messages are not reused: new messages start at ${summary.lastSeq + 1n} or later.`,
+          routine(
+            `The sequences of dropped messages are not reused: new messages start at ${summary.lastSeq + 1n} or later.`,
+          ),
           ...describeConsumers(upload, rewritten),
         ]),
     ...limit,
