@@ -102,6 +102,9 @@ export abstract class Row implements CommandTarget {
     return [];
   }
 
+  /** Reads the facts that only the tooltip needs. It must not reject. */
+  prepareTooltip?(): Promise<void>;
+
   /** Creates the tooltip when the user hovers over the row. It must not contain secrets. */
   tooltip(): MarkdownString | undefined {
     return undefined;

@@ -234,10 +234,13 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
     return row.parent;
   }
 
-  resolveTreeItem(item: TreeItem, row: Row): TreeItem {
-    const tooltip = row.latest.resolveTooltip();
-    if (tooltip !== undefined) item.tooltip = tooltip;
-    return item;
+  resolveTreeItem(item: TreeItem, { latest }: Row): TreeItem | Promise<TreeItem> {
+    const addTooltip = () => {
+      const tooltip = latest.resolveTooltip();
+      if (tooltip !== undefined) item.tooltip = tooltip;
+      return item;
+    };
+    return latest.prepareTooltip?.().then(addTooltip) ?? addTooltip();
   }
 
   dispose(): void {

@@ -14,7 +14,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { TreeItemCollapsibleState, workspace } from 'vscode';
+import { TreeItemCollapsibleState, workspace, type MarkdownString } from 'vscode';
 import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
 import { GapLog } from '../../../src/engine/catalog/logs/gapLog';
 import { BackupSets } from '../../../src/extension/services/backups/backupSets';
@@ -280,6 +280,15 @@ describe('the rows of the Backups view', () => {
     await eventually(async () => assert.deepEqual(await readLocalTexts(/\| ORDERS$/), ['ORDERS | 3 messages']));
     rmSync(path, { recursive: true });
     await eventually(async () => assert.deepEqual(await readRowTexts(tree), []));
+  });
+
+  it("show the size of all backups of a stream in that stream's tooltip", async () => {
+    await createOrdersSet();
+    await eventually(async () => {
+      const [stream] = await readLocalRows(anySetRow);
+      const { tooltip } = await tree.resolveTreeItem(stream!.item(), stream!);
+      assert.match((tooltip as MarkdownString).value.replaceAll('&nbsp;', ' '), /All its backups.* in 1 set/);
+    });
   });
 
   it('report a file that was added to a set', async () => {

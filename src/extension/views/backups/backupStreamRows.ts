@@ -1,7 +1,6 @@
 import { ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import {
   sumStoredBytes,
-  type Catalog,
   BackupError,
   isCompleteBackup,
   listSavedConsumers,
@@ -36,13 +35,6 @@ import { AddedFileRow, loadFileRows, ManifestRow } from './fileRows';
  */
 export async function loadStreamRows(sets: BackupSets, backup: ListedBackup, parent: Row): Promise<Row[]> {
   const { source, conditions, whole, changes } = await sets.open(backup.path);
-  // The rows do not wait for the catalog, because only their tooltips need it.
-  let catalog: Catalog | undefined;
-  if (source.manifest !== undefined)
-    sets.readCatalog(source.manifest.context).then(
-      (read) => (catalog = read.catalog),
-      () => undefined,
-    );
   const rowsWithData = await mapYielding(
     source.streams,
     (stream) =>
@@ -54,7 +46,6 @@ export async function loadStreamRows(sets: BackupSets, backup: ListedBackup, par
         conditions.get(streamLocationOf(stream)),
         changes,
         backup.drills?.failures.get(stream.name),
-        () => catalog?.histories.get(stream.name)?.points,
       ),
   );
   const rowsWithoutData = (source.manifest?.streams ?? [])
@@ -79,6 +70,8 @@ export class StreamWithDataRow extends Row {
   override readonly path: string;
   private readonly state: Condition['state'];
   private readonly hasFileRows: boolean;
+  /** The stream's restore points in all sets. Undefined until the tooltip is requested. */
+  private allPoints: Parameters<typeof sumStoredBytes>[0] | undefined;
 
   /** @param drillProblem Why the restore point failed its last conclusive drill. */
   constructor(
@@ -89,7 +82,6 @@ export class StreamWithDataRow extends Row {
     private readonly condition: Condition | undefined,
     private readonly changes: SetChanges | undefined,
     private readonly drillProblem: string | undefined,
-    private readonly listAllPoints: () => Parameters<typeof sumStoredBytes>[0] | undefined,
   ) {
     super(parent);
     // If two archives contain the same stream, the name is ambiguous, so the row identifies the archive by its
@@ -124,11 +116,17 @@ export class StreamWithDataRow extends Row {
     return createTreeItem(this, item);
   }
 
+  override async prepareTooltip(): Promise<void> {
+    const { manifest } = this.backup;
+    const read = manifest && (await this.sets.readCatalog(manifest.context).catch(() => undefined));
+    this.allPoints = read?.catalog.histories.get(this.stream)?.points;
+  }
+
   override tooltip(): MarkdownString {
     const { name, folder, manifestEntry, missingConsumers, archiveBytes } = this.content;
     const reason = this.condition?.reason ?? '';
     const damaged = this.state === 'damaged';
-    const points = this.listAllPoints();
+    const { allPoints: points } = this;
     const lines = [
       [t('State'), damaged ? '' : reason],
       [t('Contents'), describeStreamCounts(this.content)],

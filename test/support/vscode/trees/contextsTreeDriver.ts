@@ -37,7 +37,7 @@ export class ContextsTreeDriver {
 
   /** Returns the tooltip of a row as plain text. */
   async tooltip(...path: string[]): Promise<string> {
-    const { tooltip } = this.fixture.tree.resolveTreeItem(new TreeItem(''), await this.find(path));
+    const { tooltip } = this.fixture.tree.resolveTreeItem(new TreeItem(''), await this.find(path)) as TreeItem;
     assert.ok(typeof tooltip === 'object', `${path.join('/')} has no tooltip`);
     return tooltip.value
       .replaceAll('**', '')
