@@ -136,9 +136,14 @@ describe(`the restore of a large V2 archive on nats-server ${version}`, () => {
 
   it('stays V2 if the backup is encrypted, because the server would unpack it readable @quick', async () => {
     await start();
-    await createOrders();
+    await createOrders(80, 0);
     setKeys([testKey], [testKey]);
-    await assertRestoredAs('v2', await backUp());
+    const base = await backUp({ incremental: true });
+    await publish(1);
+    await assertRestoredAs('v2', await backUp({ incremental: true }));
+    await deleteStream(url, 'ORDERS');
+    await runRestore(await requestRestore(base));
+    assert.deepEqual(formats, ['v2']);
   });
 
   it('stays V2 if a consumer starts after the last message', async () => {
