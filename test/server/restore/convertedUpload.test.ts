@@ -166,11 +166,52 @@ describe(`the restore of a large V2 archive on nats-server ${version}`, () => {
     await assertRestoredAs('v2', await backUp());
   });
 
-  it('stays V2 if the user may not test for skipped files', async () => {
-    const user = `{ user: u, password: p, permissions: { publish: { deny: ["$JS.API.STREAM.UPDATE.>"] } } }`;
-    await start(`authorization { users: [${user}] }\nno_auth_user: u`);
+  it('stays V2 on another server if an application waits for the stream, which keeps its new consumer @quick', async () => {
+    await start();
     await createOrders();
-    const { plan } = await assertRestoredAs('v2', await backUp());
+    const source = await backUp();
+    await start();
+    await withClient(url, async (nc, jsm) => {
+      const deletions = nc.subscribe('$JS.EVENT.ADVISORY.STREAM.DELETED.>');
+      const config = { durable_name: 'app', ack_policy: AckPolicy.Explicit };
+      const declare = async () => {
+        while (!nc.isClosed() && !(await jsm.consumers.add('ORDERS', config).catch(() => false)));
+      };
+      await Promise.all([declare(), runRestore(await requestRestore(source))]);
+      const names = (await jsm.consumers.list('ORDERS').next()).map(({ name }) => name);
+      assert.deepEqual([names.toSorted(), deletions.getReceived(), formats], [['app', 'billing'], 0, ['v2']]);
+    });
+  });
+
+  it('is sent as V1 to another server without clients', async () => {
+    await start();
+    await createOrders();
+    const [source, original] = await Promise.all([backUp(), readStream(url, 'ORDERS')]);
+    await start();
+    await runRestore(await requestRestore(source));
+    assert.deepEqual([await readStream(url, 'ORDERS'), formats], [original, ['v1']]);
+  });
+
+  it('is sent as V1 without a temporary stream if the server has not restarted since the backup', async () => {
+    await start();
+    await createOrders();
+    const source = await backUp();
+    await withClient(url, async (nc) => {
+      const deletions = nc.subscribe('$JS.EVENT.ADVISORY.STREAM.DELETED.>');
+      await assertRestoredAs('v1', source);
+      await nc.flush();
+      assert.equal(deletions.getReceived(), 1);
+    });
+  });
+
+  it('stays V2 on another server if the user may not test for skipped files', async () => {
+    const user = `{ user: u, password: p, permissions: { publish: { deny: ["$JS.API.STREAM.UPDATE.>"] } } }`;
+    await start();
+    await createOrders();
+    const source = await backUp();
+    await start(`authorization { users: [${user}] }\nno_auth_user: u`);
+    const { plan, result } = await runRestore(await requestRestore(source));
+    assert.deepEqual([result.streams[0]?.outcome, formats], ['restored', ['v2']]);
     assert.doesNotMatch(JSON.stringify(plan.streams[0]?.warnings), /skipped/);
   });
 

@@ -10,6 +10,12 @@ interface RestoredServer {
   streams: readonly StreamInfo[];
 }
 
+/** Returns whether the server has not restarted since it wrote a backup. It had loaded those streams, so a missing one was deleted. */
+export function isFromRunningServer(manifest: Manifest | undefined, server: RestoredServer): boolean {
+  const origin = decodeDeployment(manifest?.verdict?.['deployment']);
+  return server.isHandledLocally && origin.serverId === server.deployment.serverId;
+}
+
 /**
  * Returns whether a server may still have the files of a backup's missing stream, which a restore would overwrite. It does not
  * if the backup is from another server, was taken for the deletion of that stream, or is newer than the server's last start.
@@ -21,11 +27,10 @@ export function mayKeepFilesOf(
   server: RestoredServer,
   assumesSameServer: boolean,
 ): boolean {
-  const { deployment: live, isHandledLocally, streams } = server;
-  if (manifest?.safety === 'delete') return false;
+  const { deployment: live, streams } = server;
+  if (manifest?.safety === 'delete' || isFromRunningServer(manifest, server)) return false;
   if (manifest?.verdict === undefined) return true;
   const origin = decodeDeployment(manifest.verdict['deployment']);
-  if (isHandledLocally && origin.serverId === live.serverId) return false;
   if (mayBeSameDeployment(origin, live) || origin.name === live.name) return true;
   // A server without a name has a new ID after its restart, so at another address only its streams identify it.
   if (![origin, live].every(({ name, serverId }) => name === serverId)) return false;

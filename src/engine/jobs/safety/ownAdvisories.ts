@@ -5,13 +5,12 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { safeReplyBytes } from '../../nats/api/leafNodeLimits';
 import { orDenial } from '../../nats/api/orDenial';
 import { objectOf, textOf } from '../../nats/api/replies';
+import { clientName } from '../../nats/connection/connect';
 import { readNextRawMessage } from '../../nats/messages/storedMessages';
 import { tryParseJson } from '../../util/json/losslessJson';
 
 /** Maximum number of new messages that are inspected. A safety backup causes about twenty advisories. */
 const maxAdvisories = 500n;
-/** The start of the name of every connection that this product opens. */
-const clientName = 'JetStream Backup';
 const advisorySubjectPrefix = '$JS.EVENT.ADVISORY.';
 const advisoryTypePrefix = 'io.nats.jetstream.advisory.v1.';
 const readRequestPattern = /\.API\.(INFO$|(STREAM|CONSUMER)\.(INFO|LIST|NAMES|SNAPSHOT|MSG\.GET)\b)/;

@@ -18,6 +18,9 @@ import { parseSubjectPrefixes } from './subject';
  */
 type ConnectionPurpose = 'shared' | 'transfer';
 
+/** Default name of this product's connections in the server's lists. */
+export const clientName = 'JetStream Backup';
+
 export interface ConnectOptions {
   purpose: ConnectionPurpose;
   /** Client name shown in the server's connection lists. */
@@ -130,7 +133,7 @@ function buildDialOptions(
     firstHost: server.slice(0, server.lastIndexOf(':')).replace(/^\[|\]$/g, ''),
     ...(socksProxy === undefined ? {} : { socksProxy }),
     ...(paths === undefined ? {} : { webSocketPaths: new Map(servers.map((each, at) => [each, paths[at] ?? '/'])) }),
-    name: options.name ?? 'JetStream Backup',
+    name: options.name ?? clientName,
     timeout: options.timeoutMs ?? defaultTimeoutMs,
     ...pingOptionsOf(options),
     // Disable reconnecting for the first attempt. Otherwise a server that disconnects right after the handshake would

@@ -1,17 +1,19 @@
 /** A standalone server skips a stream that it cannot load at startup. The stream then looks missing, and a V1 upload deletes its files. */
 import type { Manifest } from '../../../backupSet/manifest/manifest';
-import { mayKeepFilesOf } from '../../../catalog/queries/mayKeepFilesOf';
+import { isFromRunningServer, mayKeepFilesOf } from '../../../catalog/queries/mayKeepFilesOf';
 import { isBackupError } from '../../../errors';
 import type { StreamConfig, StreamListing } from '../../../model';
 import { assertMayCreate, assertMayDeleteExisting, assertMayUpdate } from '../../../nats/api/dryRun';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
+import { mayHaveOtherClients } from '../../../nats/cluster/mayHaveOtherClients';
 import { inParallel } from '../../../util/async/inParallel';
 import { hasLoadingSubject } from '../../../util/loadingSubject';
 import type { PlanNote } from '../../run/planNotes';
 import { orFalseWithoutReply } from '../../safety/swapObstacles';
 import { identifyDeployment } from '../../server/knownServer';
 import { createLoadedStreamError, type LoadedStreamBackup } from '../../server/loadedStreams';
+import { withConditions } from './chooseUploadMethod';
 import { isFasterAsV1 } from './copyUpload';
 import { acceptsStart } from './effects/planFollowers';
 import type { RestoreTarget } from './readTarget';
@@ -48,6 +50,7 @@ export async function planStoredFiles(
   };
   const mayKeepFiles = { v1: mayKeepFilesOf(manifest, server, true), v2: mayKeepFilesOf(manifest, server, isRepair) };
   const sourcing = api.rules.identifiesSourcesByCreationTime ? listing.streams : [];
+  let mayBeWatched: Promise<boolean> | undefined;
   return await inParallel(streams, maxConcurrentLoads, async (planned) => {
     const { name, action, renamedFrom, upload, discardsUpload } = planned;
     if (action !== 'restore' || upload === undefined || discardsUpload) return planned;
@@ -57,8 +60,14 @@ export async function planStoredFiles(
     const loadFollowers = sourcing
       .filter(({ config }) => acceptsStart(config, upload))
       .map(({ config }) => config.name);
-    // `mayKeepFiles` can be wrong, so only the test allows a conversion for speed. That does not justify changing a follower.
-    if (!isNeeded && (loadFollowers.length > 0 || !isFasterAsV1({ ...planned, upload }))) return planned;
+    if (!isNeeded) {
+      if (!isFasterAsV1({ ...planned, upload })) return planned;
+      if (renamedFrom === undefined && isFromRunningServer(manifest, server))
+        return { ...planned, upload: withConditions(upload, { hasNoStoredFiles: true }) };
+      // `mayKeepFiles` can be wrong about another server, so only the test allows a conversion. Speed justifies neither changing
+      // a follower, nor showing a temporary stream to an application that waits for the real one.
+      if (loadFollowers.length > 0 || (await (mayBeWatched ??= mayHaveOtherClients(api.connection)))) return planned;
+    }
     const obstacle =
       account.limits.maxBytesRequired && !api.rules.discardNewKeepsLoadedFiles
         ? 'the account requires max_bytes'
