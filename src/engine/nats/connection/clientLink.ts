@@ -3,6 +3,7 @@ import type { NatsConnectionImpl } from 'nats/lib/nats-base-client/internal_mod'
 import type { Credentials } from '../../model';
 import { Semaphore } from '../../util/async/semaphore';
 import { isSubscriptionLimit, subscriptionsPerTransfer } from './accountLimits';
+import { RequestTable } from './requestTable';
 import type { Subject } from './subject';
 
 /** Maximum number of concurrent transfers on one connection. */
@@ -19,6 +20,7 @@ export interface LinkUser {
 export class ClientLink {
   /** Subjects of optional subscriptions, whose permission errors are ignored. */
   readonly optionalSubjects = new Set<string>();
+  readonly requests = new RequestTable();
   private readonly users = new Set<LinkUser>();
   private readonly transfers = new Semaphore(1);
   private subscriptionLimit: Promise<number> | undefined;
@@ -34,6 +36,7 @@ export class ClientLink {
     private readonly lifetime: AbortController,
     readonly login: { readonly credentials: Credentials },
   ) {
+    this.protocol.muxSubscriptions = this.requests;
     this.interceptSubscriptionLimit();
     void this.forwardStatus();
     void client.closed().then((error) => {

@@ -1,12 +1,12 @@
 import type { Msg, NatsConnection, ServerInfo, Status, Subscription } from 'nats';
 import { ErrorCode, NatsError } from 'nats/lib/nats-base-client/core';
-import { MsgHdrsImpl } from 'nats/lib/nats-base-client/headers';
 import type { NatsConnectionImpl } from 'nats/lib/nats-base-client/internal_mod';
 import { BackupError, ContextError } from '../../errors';
 import type { ConnectionSettings, Credentials } from '../../model';
 import { minSubscriptions, subscriptionLimitError, subscriptionsPerTransfer } from './accountLimits';
 import type { ClientLink } from './clientLink';
 import { toConnectionLostError } from './connectErrors';
+import { encodePublish } from './encodePublish';
 import type { MessageBytes, MessageInterceptor } from './messageInterceptor';
 import { assertReadOnlyRequest } from './readOnly';
 import { toNatsError } from './requestErrors';
@@ -88,7 +88,6 @@ export class ServerConnection {
   private readonly leaveLink: () => Promise<void>;
   private readonly subscriptions = new Set<Subscription>();
   private readonly permissionErrorListeners = new Set<PermissionErrorListener>();
-  private readonly pendingRequests = new Set<ServerRequest>();
   /** Callbacks that fail the pending pings when the connection closes, which the client would leave unsettled. */
   private readonly pendingPingRejecters = new Set<() => void>();
   private closeReason: BackupError | undefined;
@@ -165,7 +164,7 @@ export class ServerConnection {
 
   /** Whether the connection has its own client, has never been interrupted, and has received a reply to every request. */
   get isReusable(): boolean {
-    return this.isConnected && !this.isBorrowed && !this.hasFailed && this.pendingRequests.size === 0;
+    return this.isConnected && !this.isBorrowed && !this.hasFailed && this.listPendingRequests().length === 0;
   }
 
   /** Returns another connection on the same client. Closing either one ends only its own requests and subscriptions. */
@@ -266,18 +265,15 @@ export class ServerConnection {
     headers: readonly (readonly [name: string, value: string])[] = [],
     isServerReply = isApiReply,
   ): Promise<Uint8Array> {
-    const block = headers.length > 0 ? new MsgHdrsImpl() : undefined;
-    for (const [name, value] of headers) block?.append(name, value);
-    const { muxSubscriptions, transport } = this.protocol;
-    const request = new ServerRequest(muxSubscriptions, subject, timeoutMs, isServerReply);
-    this.pendingRequests.add(request);
+    const { requests } = this.#link;
+    const request = new ServerRequest(this, requests, subject, timeoutMs, isServerReply);
     try {
-      if (this.pendingRequests.size > minPipelinedRequests) (transport as ServerTransport).combineWrites();
-      this.protocol.request(request);
-      const reply = `${muxSubscriptions.baseInbox}${request.token}`;
-      // The client would allocate separate memory for each text, whereas small buffers share a pool.
-      const bytes = typeof data === 'string' ? Buffer.from(data) : data;
-      this.#client.publish(subject, bytes, block ? { reply, headers: block } : { reply });
+      if (requests.size() >= minPipelinedRequests) (this.protocol.transport as ServerTransport).combineWrites();
+      const { protocol } = this.#client as NatsConnectionImpl;
+      if (protocol.isClosed()) throw NatsError.errorForCode(ErrorCode.ConnectionClosed);
+      protocol.request(request);
+      const reply = `${requests.baseInbox}${request.token}`;
+      protocol.sendCommand(encodePublish({ subject, reply, headers, data }, protocol.info?.max_payload));
     } catch (error) {
       request.cancel(error as NatsError);
     }
@@ -288,8 +284,6 @@ export class ServerConnection {
       // A client that has lost its server fails the requests with a timeout, and reports the reason only afterward.
       if (!this.isClosing && this.protocol.isClosed()) await this.#link.client.closed();
       throw error;
-    } finally {
-      this.pendingRequests.delete(request);
     }
   }
 
@@ -431,8 +425,12 @@ export class ServerConnection {
     if (this.subscriptions.delete(subscription)) subscription.unsubscribe();
   }
 
+  private listPendingRequests(): ServerRequest[] {
+    return this.#link.requests.all().filter(({ owner }) => owner === this);
+  }
+
   private failPendingRequests(): void {
-    for (const request of this.pendingRequests)
+    for (const request of this.listPendingRequests())
       request.cancel(new NatsError('the connection was lost', ErrorCode.Disconnect));
   }
 

@@ -1,13 +1,13 @@
 import { ErrorCode, NatsError, type Msg, type Request } from 'nats/lib/nats-base-client/core';
 import type { MuxSubscription } from 'nats/lib/nats-base-client/muxsubscription';
-import { nuid } from 'nats/lib/nats-base-client/nuid';
 
 /**
  * A request that keeps waiting if another client replies. It has one promise instead of the client library's three, because
  * a restore sends several requests for each key.
  */
 export class ServerRequest implements Request {
-  readonly token = nuid.next();
+  /** The end of the reply subject. Empty until the request is added to its inbox. */
+  token = '';
   /** Number of replies that did not come from the server. */
   received = 0;
   /** The data of the server's first reply. */
@@ -17,6 +17,8 @@ export class ServerRequest implements Request {
   private readonly timer: NodeJS.Timeout;
 
   constructor(
+    /** The connection that sends the request. */
+    readonly owner: object,
     private readonly inbox: MuxSubscription,
     readonly requestSubject: string,
     timeoutMs: number,

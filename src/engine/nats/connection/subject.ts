@@ -4,6 +4,9 @@ import { findTokenProblem } from '../../util/token';
 
 declare const validated: unique symbol;
 
+/** Matches most valid subjects, and no invalid one. */
+const plainSubject = /^[\w$=/-]+(?:\.[\w$=/-]+)*$/;
+
 /**
  * A validated subject without wildcards. A connection accepts only this type for publishes, requests and subscriptions.
  * Only this file creates it, validating each token: a name with a line break would otherwise end the protocol line and
@@ -26,7 +29,8 @@ export function appendSubjectTokens(prefix: Subject, ...tokens: readonly string[
  * @throws BackupError `invalidOption`
  */
 export function parseSubject(text: string): Subject {
-  return joinTokens(text.split('.').map(validateToken));
+  // A restore parses two subjects for each key.
+  return joinTokens(plainSubject.test(text) ? [text] : text.split('.').map(validateToken));
 }
 
 function joinTokens(tokens: readonly string[]): Subject {
