@@ -6,6 +6,7 @@ import { compareBucket } from './entries/compareBucket';
 import { listEntries } from './entries/listEntries';
 import { matchEntries } from './entries/matchEntries';
 import { listRevisions, readEntry } from './entries/readEntry';
+import { unpackRequests } from './entries/restore/packedEntries';
 import { planBucketMerge } from './entries/restore/planBucketMerge';
 import { planEntries } from './entries/restore/planEntries';
 import { restoreEntries } from './entries/restore/restoreEntries';
@@ -47,7 +48,7 @@ export async function runBucketTask(task: Task, context: TaskContext): Promise<T
   return await withServer<TransferResult<Task>>(task, task.server, context, async (server) => {
     const target = await WritableBucket.open(server, task.server.force);
     return await (task.kind === 'planEntries'
-      ? planEntries(backup ?? server, target, task.entries, context)
+      ? planEntries(backup ?? server, target, unpackRequests(task.entries), context)
       : restoreEntries(backup ?? server, target, task, context));
   });
 }

@@ -41,6 +41,8 @@ export function sortBySequence<T>(
   sequenceOf: (item: T) => bigint,
 ): { order: Uint32Array; sequences: BigUint64Array } {
   const sequences = new BigUint64Array(list.length).map((_, index) => sequenceOf(list.at(index)!));
+  // Each read of a bigint allocates, so they only break the ties of rounded sequences.
+  const ranks = new Float64Array(list.length).map((_, index) => Number(sequences[index]));
   const order = new Uint32Array(list.length).map((_, index) => index);
-  return { order: order.sort((a, b) => Number(sequences[a]! - sequences[b]!)), sequences };
+  return { order: order.sort((a, b) => ranks[a]! - ranks[b]! || Number(sequences[a]! - sequences[b]!)), sequences };
 }

@@ -17,6 +17,7 @@ export function hasMessageId(bytes: Uint8Array, start: number, end: number): boo
  * not headers.
  */
 export function readMessageHeaders(block: Uint8Array): [name: string, value: string][] {
+  if (block.length === 0) return [];
   return parseMessageHeaders(Buffer.from(block.buffer, block.byteOffset, block.length).toString());
 }
 

@@ -72,7 +72,7 @@ eachServer('an application that replies to every request', (server) => {
     await withResponder('other.>', [...otherReplies, pubAck], () =>
       withConnection(async (connection) => {
         const message = { subject: parseSubject('other.key'), headers: [], body: new Uint8Array() };
-        assert.equal(await publishToStream(connection, message, 'Writing'), 7n);
+        assert.equal(await publishToStream(connection, message, () => 'Writing'), 7n);
       }),
     );
   });

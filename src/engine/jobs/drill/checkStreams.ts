@@ -235,7 +235,7 @@ async function probeWrite(api: JetStreamApi, { config, source, summary }: Planne
   try {
     const seq = await (config['no_ack'] === true
       ? publishWithoutAck(api, config.name, message, operation)
-      : publishToStream(api.connection, message, operation));
+      : publishToStream(api.connection, message, () => operation));
     if (seq === undefined) return 'full';
     if (seq > summary.lastSeq) return 'accepted';
     const text = `${operation}: the new message got sequence ${seq}, but the backup ends at ${summary.lastSeq}.`;

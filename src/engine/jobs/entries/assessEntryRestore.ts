@@ -1,10 +1,11 @@
 import type { Bucket } from '../../model';
-import type { BucketEntry, EntryRestoreResult, PlannedEntry, RestoredEntry } from '../../results/bucketResults';
+import type { BucketEntry, PlannedEntry, RestoredEntry } from '../../results/bucketResults';
 import { entryNounOf, streamNameOf } from '../../util/bucketNames';
-import { filterLazily, type LazyList } from '../../util/lazyList';
+import { filterLazily, mapLazily, type LazyList } from '../../util/lazyList';
 import { countOf, formatBytes, groupDigits, joinFirstNames } from '../../util/text/format';
 import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
 import type { RunStatus } from '../run/exitCodes';
+import type { LazyEntryRestoreResult } from './bucketRequests';
 
 /** Maximum number of entries that a plan lists for each action by default. The others are counted. */
 const maxListedEntries = 50;
@@ -17,13 +18,34 @@ export function isEntryWrite({ action }: PlannedEntry): boolean {
 }
 
 /** Returns the result that a plan has if every write succeeds. For a plan without writes, that is its real result. */
-export function predictEntryRestore(bucket: Bucket, planned: LazyList<PlannedEntry>): EntryRestoreResult {
-  const entries = Array.from(planned, ({ name, action, error }) => ({
+export function predictEntryRestore(bucket: Bucket, planned: LazyList<PlannedEntry>): LazyEntryRestoreResult {
+  const entries = mapLazily(planned, ({ name, action, error }) => ({
     name,
     outcome: outcomesByAction[action],
     ...(error && { error }),
   }));
   return { bucket, entries, seconds: 0 };
+}
+
+/** The results of a restore, in which only the entries with a problem are listed. */
+interface ResultTally {
+  counts: Record<RestoredEntry['outcome'], number>;
+  failures: RestoredEntry[];
+  warnings: string[];
+  hasCreated: boolean;
+}
+
+function tallyResults(entries: LazyList<RestoredEntry>): ResultTally {
+  const counts = { restored: 0, unchanged: 0, failed: 0, cancelled: 0, unknown: 0 };
+  const tally: ResultTally = { counts, failures: [], warnings: [], hasCreated: false };
+  for (const entry of entries) {
+    const { outcome, overwritten, warnings = [] } = entry;
+    counts[outcome]++;
+    if (outcome === 'failed' || outcome === 'unknown') tally.failures.push(entry);
+    tally.warnings.push(...warnings);
+    tally.hasCreated ||= outcome === 'restored' && overwritten === undefined;
+  }
+  return tally;
 }
 
 /**
@@ -32,20 +54,16 @@ export function predictEntryRestore(bucket: Bucket, planned: LazyList<PlannedEnt
  * @param rejected Number of the failed entries that the plan had already rejected.
  */
 export function assessEntryRestore(
-  { bucket, entries, savedIn }: Omit<EntryRestoreResult, 'seconds'>,
+  { bucket, entries, savedIn }: Omit<LazyEntryRestoreResult, 'seconds'>,
   rejected = 0,
 ): Assessment {
-  const count = (outcome: RestoredEntry['outcome']) => entries.filter((entry) => entry.outcome === outcome).length;
-  const restored = count('restored');
-  const unchanged = count('unchanged');
+  const tally = tallyResults(entries);
+  const { restored, unchanged } = tally.counts;
   const findings = [
-    ...toFindings('error', describeFailures(entries, 'unknown', 'Could not confirm the restore of')),
-    ...toFindings('error', describeFailures(entries, 'failed', 'Could not restore')),
-    ...toFindings(
-      'warning',
-      entries.flatMap(({ warnings = [] }) => warnings),
-    ),
-    ...(savedIn === undefined ? [] : [describeSavedValues(bucket, savedIn, entries, rejected)]),
+    ...toFindings('error', describeFailures(tally.failures, 'unknown', 'Could not confirm the restore of')),
+    ...toFindings('error', describeFailures(tally.failures, 'failed', 'Could not restore')),
+    ...toFindings('warning', tally.warnings),
+    ...(savedIn === undefined ? [] : [describeSavedValues(bucket, savedIn, tally, rejected)]),
   ];
   const noun = entryNounOf(bucket);
   const differing = entries.length - unchanged;
@@ -54,7 +72,7 @@ export function assessEntryRestore(
     differing === 0
       ? `Nothing was changed, because every selected ${noun} already has the content of the backup. If that content is wrong, choose an earlier backup.`
       : `Restored ${share} of bucket ${bucket.name}.${unchanged === 0 ? '' : ` The server already had the backed-up content of ${countOf(unchanged, `other ${noun}`)}.`}`;
-  const status = statusOf(entries);
+  const status = statusOf(tally);
   const ending = status === 'cancelled' ? ' The restore was canceled. Repeat it to restore the rest.' : '';
   return createAssessment(status, summary + ending, findings);
 }
@@ -62,23 +80,20 @@ export function assessEntryRestore(
 function describeSavedValues(
   bucket: Bucket,
   source: string,
-  entries: readonly RestoredEntry[],
+  { counts, failures, hasCreated }: ResultTally,
   rejected: number,
 ): Finding {
   const finding: Finding = { severity: 'note', text: `The previous values are saved in ${source}` };
   // The folder can also have the value of an entry that another client changed first. An undo would overwrite that change.
-  const hasFailed = entries.filter(({ outcome }) => outcome === 'failed' || outcome === 'unknown').length > rejected;
-  if (hasFailed || !entries.some(({ outcome }) => outcome === 'restored')) return finding;
-  const hasCreated = entries.some(({ outcome, overwritten }) => outcome === 'restored' && overwritten === undefined);
+  if (failures.length > rejected || counts.restored === 0) return finding;
   const goal = `put the previous values back${hasCreated ? ` and keep the recreated ${entryNounOf(bucket)}s` : ''}`;
   return { ...finding, steps: [{ kind: 'restoreEntries', goal, stream: streamNameOf(bucket), source, keys: ['*'] }] };
 }
 
-function statusOf(entries: readonly RestoredEntry[]): RunStatus {
-  const isDone = ({ outcome }: RestoredEntry) => outcome === 'restored' || outcome === 'unchanged';
-  if (entries.some(({ outcome }) => outcome === 'cancelled')) return 'cancelled';
-  if (entries.every(isDone)) return 'ok';
-  return entries.some(isDone) ? 'incomplete' : 'failed';
+function statusOf({ counts, failures }: ResultTally): RunStatus {
+  if (counts.cancelled > 0) return 'cancelled';
+  if (failures.length === 0) return 'ok';
+  return counts.restored + counts.unchanged > 0 ? 'incomplete' : 'failed';
 }
 
 /** Returns one text for each reason, because a lost connection fails every remaining entry. */

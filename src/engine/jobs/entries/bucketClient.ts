@@ -28,6 +28,7 @@ import type {
   EntryRestorePlan,
   EntryRestoreRequest,
   LazyEntryRestorePlan,
+  LazyEntryRestoreResult,
   LiveBucket,
   MatchingEntries,
 } from './bucketRequests';
@@ -166,11 +167,21 @@ export class BucketClient {
    * @throws BackupError only if nothing was written, for example `readOnlyContext`, or `changedMeanwhile` for another
    * server or a fresh bucket
    */
-  restore(
+  async restore(
     plan: LazyEntryRestorePlan,
     options: EntryRestoreOptions,
     ctx: OperationContext,
   ): Promise<EntryRestoreResult> {
+    const result = await this.restoreLazily(plan, options, ctx);
+    return { ...result, entries: [...result.entries] };
+  }
+
+  /** Works like {@link restore}, but keeps the result's entries packed. */
+  restoreLazily(
+    plan: LazyEntryRestorePlan,
+    options: EntryRestoreOptions,
+    ctx: OperationContext,
+  ): Promise<LazyEntryRestoreResult> {
     return this.start(plan.request, ctx, (run) => runEntryRestore(plan, options, run));
   }
 

@@ -1,6 +1,12 @@
 import type { ContextBackups } from '../../catalog/readLocation';
 import type { Bucket, ConnectionSettings } from '../../model';
-import type { BucketEntry, EntrySelector, PlannedEntry } from '../../results/bucketResults';
+import type {
+  BucketEntry,
+  EntryRestoreResult,
+  EntrySelector,
+  PlannedEntry,
+  RestoredEntry,
+} from '../../results/bucketResults';
 import type { LazyList } from '../../util/lazyList';
 import type { KnownServer } from '../server/knownServer';
 
@@ -66,7 +72,7 @@ export interface EntryToRestore extends EntrySelector {
 export interface EntryRestoreRequest extends LiveBucket {
   /** Absolute path of a backup with a bucket of the same name. Default: the earlier revisions that the server still has. */
   source?: string | undefined;
-  entries: readonly EntryToRestore[];
+  entries: LazyList<EntryToRestore>;
 }
 
 /** A plan whose entries are created each time they are read, because a million of them would take 400 MB. */
@@ -82,6 +88,11 @@ export interface LazyEntryRestorePlan {
 
 export interface EntryRestorePlan extends LazyEntryRestorePlan {
   entries: PlannedEntry[];
+}
+
+/** A result whose entries are created each time they are read. */
+export interface LazyEntryRestoreResult extends Omit<EntryRestoreResult, 'entries'> {
+  entries: LazyList<RestoredEntry>;
 }
 
 export interface EntryRestoreOptions {

@@ -7,7 +7,7 @@ import { hasNoResponders } from '../../nats/messages/publishToStream';
 import type { RawMessage } from '../../nats/messages/storedMessages';
 import type { Advice } from '../../nextStep';
 import type { Emit } from '../../progress';
-import { canEvict, findExceededLimit, measureWrite } from '../../transfer/entries/restore/bucketCapacity';
+import { canEvict, findExceededLimit, measureEntry, measureWrite } from '../../transfer/entries/restore/bucketCapacity';
 import { buildEntryHeaders, ttlHeader, WritableBucket } from '../../transfer/entries/restore/writableBucket';
 import { headerOf, originalTimeHeader, toRevision, writeTimeOf } from '../../transfer/entries/revisions';
 import { ServerBucket } from '../../transfer/entries/serverBucket';
@@ -119,7 +119,7 @@ async function publishAgain(target: WritableBucket, message: RawMessage): Promis
     ...buildEntryHeaders(newest, config, message.seq),
     [originalTimeHeader, writeTimeOf(newest)] as const,
   ];
-  const added = measureWrite(target, newest, newest, headers);
+  const added = measureWrite(target, newest, newest, measureEntry(target, newest, newest, headers));
   const peak = { messages: state.messages + added.messages, bytes: state.bytes + added.bytes };
   const isServerMarker = headerOf(newest, 'Nats-Marker-Reason') !== undefined;
   if (isServerMarker || lifetimeOf(config, headerOf(newest, ttlHeader)) !== Infinity)

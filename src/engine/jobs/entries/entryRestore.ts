@@ -2,16 +2,22 @@ import { BackupError, isProcessFailure, toBackupError, toPlainError } from '../.
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { connectServer } from '../../nats/connection/connect';
 import { assertWritable } from '../../nats/connection/readOnly';
-import type { EntryRestoreResult, PlannedEntry, RestoredEntry } from '../../results/bucketResults';
-import { packPlan, unpackPlan, unpackResult } from '../../transfer/entries/restore/packedEntries';
+import type { PlannedEntry, RestoredEntry } from '../../results/bucketResults';
+import { packPlan, packRequests, unpackPlan, unpackResult } from '../../transfer/entries/restore/packedEntries';
 import { readBucketInfo } from '../../transfer/entries/serverBucket';
 import type { PackedPlan } from '../../transfer/threads/bucketTasks';
 import { WorkerAbandonedError } from '../../transfer/threads/workerPool';
-import { selectIndexes } from '../../util/lazyList';
+import { filterLazily, mapLazily, selectIndexes } from '../../util/lazyList';
 import { assertStaysEncrypted } from '../run/assertStaysEncrypted';
 import { identifyServer, type KnownServer } from '../server/knownServer';
 import { withApi } from '../server/withApi';
-import type { EntryRestoreOptions, EntryRestoreRequest, LazyEntryRestorePlan, LiveBucket } from './bucketRequests';
+import type {
+  EntryRestoreOptions,
+  EntryRestoreRequest,
+  LazyEntryRestorePlan,
+  LazyEntryRestoreResult,
+  LiveBucket,
+} from './bucketRequests';
 import { findBucketArchive, serverOf, taskBaseOf, type BucketRun } from './bucketRun';
 import { overwrittenFolderOf } from './readEntryHistory';
 
@@ -21,11 +27,11 @@ const packedForms = new WeakMap<LazyEntryRestorePlan['entries'], { names: string
 /** Plans the restore of keys or objects. See `BucketClient.planRestore`. */
 export async function planEntryRestore(request: EntryRestoreRequest, run: BucketRun): Promise<LazyEntryRestorePlan> {
   const { bucket, entries } = request;
-  const names = entries.map(({ name }) => name);
+  const names = Array.from(entries, ({ name }) => name);
   assertDistinctNames(names);
   const archive = await findArchive(request, run);
   const server = await identifyBucketServer(request, run.signal);
-  const task = { ...taskBaseOf(bucket), ...archive, server: serverOf(request), entries };
+  const task = { ...taskBaseOf(bucket), ...archive, server: serverOf(request), entries: packRequests(entries) };
   const { plan, warnings } = await run.runTask({ kind: 'planEntries', ...task });
   const planned = unpackPlan(plan, names);
   packedForms.set(planned, { names, plan });
@@ -37,7 +43,7 @@ export async function runEntryRestore(
   { request, server, entries }: LazyEntryRestorePlan,
   { safetyFolder }: EntryRestoreOptions,
   run: BucketRun,
-): Promise<EntryRestoreResult> {
+): Promise<LazyEntryRestoreResult> {
   const { runTask, emit, signal } = run;
   const startTime = performance.now();
   const { bucket, settings } = request;
@@ -60,21 +66,21 @@ export async function runEntryRestore(
   const task = { ...base, ...archive, server: serverOf(request), created, ...packed, overwrittenFolder };
   const result = await runTask({ kind: 'restoreEntries', ...task }).then(
     ({ results, ...rest }) => ({
-      entries: Array.from(entries, (planned, index) => unpackResult(results, index, planned)),
+      entries: mapLazily(entries, (planned, index) => unpackResult(results, index, planned)),
       ...rest,
     }),
     (thrown: unknown) => {
       const error = toBackupError(thrown);
       if (!isProcessFailure(error.code) && !(error.cause instanceof WorkerAbandonedError)) throw error;
-      return { entries: Array.from(entries, (planned) => toUnknownResult(planned, error, overwrittenFolder)) };
+      return { entries: mapLazily(entries, (planned) => toUnknownResult(planned, error, overwrittenFolder)) };
     },
   );
-  const problems = new Set(
-    result.entries.flatMap(({ error }) => (error?.code === 'cancelled' ? [] : (error?.message ?? []))),
-  );
+  const notable = filterLazily(result.entries, ({ error, warnings }) => (error ?? warnings) !== undefined);
+  const problems = new Set<string>();
+  for (const { error } of notable) if (error && error.code !== 'cancelled') problems.add(error.message);
   for (const text of problems) emit({ kind: 'message', level: 'error', text });
-  for (const text of result.entries.flatMap(({ warnings = [] }) => warnings))
-    emit({ kind: 'message', level: 'warning', text });
+  for (const { warnings = [] } of notable)
+    for (const text of warnings) emit({ kind: 'message', level: 'warning', text });
   return { bucket, ...result, seconds: (performance.now() - startTime) / 1000 };
 }
 

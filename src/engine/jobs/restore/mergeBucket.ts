@@ -46,7 +46,8 @@ export async function mergeBucket(
       };
       const server = { ...plan.server, created: new Map([...plan.server.created, [name, merge.live.created]]) };
       const entryPlan = { request: { settings, bucket, source: backup.path, entries }, server, entries, warnings };
-      const { entries: written, savedIn } = await runEntryRestore(entryPlan, request, run);
+      const { entries: results, savedIn } = await runEntryRestore(entryPlan, request, run);
+      const written = [...results];
       const restored = new Set(written.flatMap(({ name: key, outcome }) => (outcome === 'restored' ? key : [])));
       const deletedNames = report.deletedNames?.filter((key) => restored.has(key));
       merged = {

@@ -8,6 +8,9 @@ import { readReply } from '../api/apiRequest';
 import { bigintOf } from '../api/replies';
 
 const ackTimeoutMs = 15_000;
+/** Matches the usual acknowledgment, which a restore receives for each key. */
+const plainAck = /^\{"stream":"[^"]*", ?"seq":(\d+)\}$/;
+const utf8 = new TextDecoder();
 
 export type Headers = readonly (readonly [name: string, value: string])[];
 
@@ -41,25 +44,27 @@ export function hasNoResponders({ cause }: BackupError): boolean {
 /**
  * Publishes a message and returns the sequence at which a stream stored it.
  *
- * @param operation Description of the write for error messages, such as `Writing key "a"`.
+ * @param describe Returns a description of the write for an error message, such as `Writing key "a"`.
  * @throws BackupError `readOnlyContext`, `permissionDenied`, or `serverError`, `timeout`, `connectionLost`. The message
  * may have been stored unless {@link isPublishRejection} accepts the error.
  */
 export async function publishToStream(
   connection: ServerConnection,
   { subject, headers, body }: OutgoingMessage,
-  operation: string,
+  describe: () => string,
 ): Promise<bigint> {
   assertWritable(connection.settings);
-  const ack = await connection
-    .request(subject, body, ackTimeoutMs, headers, isPublishReply)
-    .catch((thrown: unknown) => {
-      const error = toNatsError(thrown, operation, connection.lostReason);
-      if (error.code !== 'jetStreamNotEnabled') throw error;
-      const text =
-        `${operation}: no stream receives the subject ${subject}. Check that the stream has a leader. With a JetStream ` +
-        'domain or API prefix, this subject must also be routed or imported.';
-      throw new BackupError('serverError', text, { cause: error });
-    });
-  return bigintOf(readReply(ack, operation)['seq']);
+  let ack: Uint8Array;
+  try {
+    ack = await connection.request(subject, body, ackTimeoutMs, headers, isPublishReply);
+  } catch (thrown) {
+    const error = toNatsError(thrown, describe(), connection.lostReason);
+    if (error.code !== 'jetStreamNotEnabled') throw error;
+    const text =
+      `${describe()}: no stream receives the subject ${subject}. Check that the stream has a leader. With a JetStream ` +
+      'domain or API prefix, this subject must also be routed or imported.';
+    throw new BackupError('serverError', text, { cause: error });
+  }
+  const [, seq] = plainAck.exec(utf8.decode(ack)) ?? [];
+  return seq === undefined ? bigintOf(readReply(ack, describe())['seq']) : BigInt(seq);
 }

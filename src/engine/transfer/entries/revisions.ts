@@ -177,6 +177,7 @@ function contentOf({ sha256, size, nuid, json }: ObjectMetadata, { link }: Bucke
 
 /** Follows nats.go, in which a client's operation takes precedence over a server's marker. */
 function stateOf(headers: Revision['headers']): EntryState {
+  if (headers.length === 0) return 'present';
   const valueOf = (header: string) => headerOf({ headers }, header) ?? '';
   const operation = valueOf('KV-Operation');
   const state =

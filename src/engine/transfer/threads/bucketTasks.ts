@@ -35,6 +35,11 @@ export interface PackedPlan {
   others: Map<number, PlannedEntry>;
 }
 
+export type RequestedEntry = EntrySelector & { expectedRevision?: bigint };
+
+/** Requested entries. One that has only a name is that name, because a million objects would take 100 MB in each thread. */
+export type PackedRequests = readonly (string | RequestedEntry)[];
+
 export type WriteResult = Omit<RestoredEntry, 'name' | 'overwritten'>;
 
 /** The results of a plan's entries, by index. */
@@ -85,7 +90,7 @@ type BucketAction<Verification> =
       /** Default: the earlier revisions that the server still has. */
       from?: BucketArchive<Verification>;
       server: BucketServer;
-      entries: readonly (EntrySelector & { expectedRevision?: bigint })[];
+      entries: PackedRequests;
     }
   | {
       kind: 'restoreEntries';

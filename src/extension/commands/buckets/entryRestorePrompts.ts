@@ -48,7 +48,10 @@ export class EntryRestorePrompts {
     if (!plans.some((plan) => plan.entries.some(isEntryWrite)))
       return this.report(
         context,
-        plans.map((plan) => predictEntryRestore(plan.request.bucket, plan.entries)),
+        plans.map(({ request: { bucket }, entries: planned }) => ({
+          bucket,
+          entries: [...predictEntryRestore(bucket, planned).entries],
+        })),
       );
     if (!(await this.confirmPlans(context, plans))) return;
     const permit = await this.writes.requestPermit(context, t('Restore Keys or Objects'));

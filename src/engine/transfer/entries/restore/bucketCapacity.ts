@@ -1,7 +1,7 @@
 import { maxRecordOverhead } from '../../../archive/v1/messageBlock';
 import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
-import { measureMessage, type Headers } from '../../../nats/messages/publishToStream';
+import { measureMessage } from '../../../nats/messages/publishToStream';
 import { stringifyJson } from '../../../util/json/losslessJson';
 import { describeEntry, type LiveRevision, type Revision } from '../revisions';
 import { buildEntryHeaders, type WritableBucket } from './writableBucket';
@@ -19,11 +19,16 @@ export interface Usage {
 
 /** Returns whether the server removes a bucket's oldest messages, of any entry, to stay within a limit. */
 export function canEvict(config: StreamConfig): boolean {
-  return config.discard !== 'new' && (Number(config.max_bytes) > 0 || Number(config.max_msgs) > 0);
+  return config.discard !== 'new' && hasSizeLimit(config);
+}
+
+function hasSizeLimit(config: StreamConfig): boolean {
+  return Number(config.max_bytes) > 0 || Number(config.max_msgs) > 0;
 }
 
 /** Returns the first of a bucket's limits that a usage is above. */
 export function findExceededLimit(config: StreamConfig, usage: Usage) {
+  if (!hasSizeLimit(config)) return undefined;
   const limits = [
     { field: 'max_bytes', unit: 'bytes', limit: Number(config.max_bytes) },
     { field: 'max_msgs', unit: 'messages', limit: Number(config.max_msgs) },
@@ -77,17 +82,15 @@ export function measureWrite(
   target: WritableBucket,
   saved: Revision,
   live: LiveRevision | undefined,
-  headers?: Headers,
+  entryBytes = measureEntry(target, saved, live),
 ): Usage {
   const { subjects, info, bucket } = target.server;
   const { id, entry, object } = saved;
-  const subjectBytes = Buffer.byteLength(subjects.subjectOf(id));
-  const entryBytes = measureEntry(target, saved, live, headers);
   if (object === undefined) {
     // The server applies a key's history limit before the limits of the bucket.
     const isReplaced = live !== undefined && Number(info.config['max_msgs_per_subject']) === 1;
     return isReplaced
-      ? { messages: 0, bytes: entryBytes - subjectBytes - live.entry.size }
+      ? { messages: 0, bytes: entryBytes - Buffer.byteLength(subjects.subjectOf(id)) - live.entry.size }
       : { messages: 1, bytes: entryBytes };
   }
   const chunks = Math.ceil(entry.size / target.chunkBytesOf(object));

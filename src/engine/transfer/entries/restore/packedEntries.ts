@@ -1,7 +1,7 @@
 import type { BucketEntry, EntryState, PlannedEntry, RestoredEntry } from '../../../results/bucketResults';
 import { mapLazily, type LazyList } from '../../../util/lazyList';
 import { normalizeTime } from '../../../util/serverTime';
-import type { PackedPlan, PackedResults } from '../../threads/bucketTasks';
+import type { PackedPlan, PackedRequests, PackedResults, RequestedEntry } from '../../threads/bucketTasks';
 
 const actions: readonly PlannedEntry['action'][] = ['create', 'overwrite', 'none', 'reject'];
 /** The first item stands for a missing revision. */
@@ -13,6 +13,14 @@ const sizeBytes = revisionLayout.time - revisionLayout.size;
 export const revisionBytes = revisionLayout.end;
 /** Offsets in the record of a planned entry, and its size, in bytes. */
 const entryLayout = { action: 0, backup: 1, server: 1 + revisionLayout.end, end: 1 + 2 * revisionLayout.end };
+
+export function packRequests(entries: LazyList<RequestedEntry>): PackedRequests {
+  return Array.from(entries, (each) => ((each.revision ?? each.expectedRevision) === undefined ? each.name : each));
+}
+
+export function unpackRequests(entries: PackedRequests): LazyList<RequestedEntry> {
+  return mapLazily(entries, (each) => (typeof each === 'string' ? { name: each } : each));
+}
 
 /** Creates a plan whose records all threads share, so that it is never copied. */
 export function createPackedPlan(length: number): PackedPlan {

@@ -1,10 +1,9 @@
 import { BackupError, toPlainError } from '../../../errors';
 import { measureMessage } from '../../../nats/messages/publishToStream';
-import type { EntrySelector, PlannedEntry } from '../../../results/bucketResults';
-import { inParallel } from '../../../util/async/inParallel';
+import type { PlannedEntry } from '../../../results/bucketResults';
 import { mapLazily, type LazyList } from '../../../util/lazyList';
 import { countOf, joinNames } from '../../../util/text/format';
-import type { BucketResultsByKind } from '../../threads/bucketTasks';
+import type { BucketResultsByKind, RequestedEntry } from '../../threads/bucketTasks';
 import { forEachObject } from '../objectLimits';
 import { findUnusableRevisionError } from '../readEntry';
 import { findObjectProblem, ObjectDamagedError } from '../readObject';
@@ -40,8 +39,6 @@ interface WriteTally {
   irreversible: string[];
 }
 
-type RequestedEntry = EntrySelector & { expectedRevision?: bigint };
-
 /**
  * Determines what a restore would do with each entry. Reads every object in the backup that it would write.
  *
@@ -50,7 +47,7 @@ type RequestedEntry = EntrySelector & { expectedRevision?: bigint };
 export async function planEntries(
   backup: BucketSource,
   target: WritableBucket,
-  requested: readonly RequestedEntry[],
+  requested: LazyList<RequestedEntry>,
   context: TaskContext,
   known?: Record<'saved' | 'live', Map<string, HashedRevision>>,
 ): Promise<BucketResultsByKind['planEntries']> {
@@ -67,8 +64,10 @@ export async function planEntries(
     live: HashedRevision | undefined,
   ): Promise<PlannedEntry> {
     const { name } = request;
-    const sides = { name, ...(saved && { backup: saved.entry }), ...(live && { server: live.entry }) };
-    const reject = (error: unknown): PlannedEntry => ({ ...sides, action: 'reject', error: toPlainError(error) });
+    const planned: PlannedEntry = { name, action: 'create' };
+    if (saved) planned.backup = saved.entry;
+    if (live) planned.server = live.entry;
+    const reject = (error: unknown): PlannedEntry => ({ ...planned, action: 'reject', error: toPlainError(error) });
     const unusable = await findUnusableRevisionError(backup, request, saved?.entry);
     if (saved === undefined || unusable !== undefined) return reject(unusable);
     const current = live?.entry.revision ?? 0n;
@@ -78,8 +77,8 @@ export async function planEntries(
     if (live !== undefined && haveSameContent(saved, live)) {
       // Equal metadata does not prove that the server still has the chunks.
       const problem = live.object && (await findObjectProblem(server, live.object, advance));
-      if (problem === undefined) return { ...sides, action: 'none' };
-      sides.server = { ...live.entry, problem };
+      if (problem === undefined) return { ...planned, action: 'none' };
+      planned.server = { ...live.entry, problem };
     }
     const problem = saved.object && (await findObjectProblem(backup, saved.object, advance));
     if (problem !== undefined) return reject(new ObjectDamagedError(backup, name, problem));
@@ -93,9 +92,9 @@ export async function planEntries(
     tally.writes++;
     if (saved.entry.link !== undefined) tally.links++;
     if (headerOf(saved, ttlHeader) !== undefined) tally.withTtl++;
-    if (live?.entry.state !== 'present') return { ...sides, action: 'create' };
+    if (live?.entry.state !== 'present') return planned;
     if (!canWriteAgain(target, live, lastRevision)) tally.irreversible.push(name);
-    return { ...sides, action: 'overwrite' };
+    return { ...planned, action: 'overwrite' };
   }
 
   const isKv = server.bucket.kind === 'kv';
@@ -103,7 +102,7 @@ export async function planEntries(
   const isOrdered = canEvict(server.info.config);
   const requests = mapLazily(requested, ({ name, revision }) => ({ id: idOf(name), seq: revision }));
   const batches = known
-    ? [requested.map(({ name }, index): SavedEntry => [index, known.saved.get(idOf(name))])]
+    ? [Array.from(requested, ({ name }, index): SavedEntry => [index, known.saved.get(idOf(name))])]
     : readBatches(backup, requests, isKv && !isOrdered ? keysPerBatch : Infinity);
   const plan = createPackedPlan(requested.length);
   const readLive = await openLiveKeys(backup, target, known ? 0 : requested.length, advance);
@@ -115,11 +114,10 @@ export async function planEntries(
         batch.map(([index, saved]) => ({ id: requests.at(index)!.id, expectedBytes: saved?.entry.size })),
       ));
     const addEntry = async ([index, saved]: SavedEntry) =>
-      packEntry(plan, index, await planEntry(requested[index]!, saved, liveById.get(requests.at(index)!.id)));
+      packEntry(plan, index, await planEntry(requested.at(index)!, saved, liveById.get(requests.at(index)!.id)));
     // A key needs no further read.
-    await (isKv || isOrdered
-      ? inParallel(batch, 1, addEntry)
-      : forEachObject(batch, ([, saved]) => saved?.entry.size ?? 0, addEntry));
+    if (isKv || isOrdered) for (const entry of batch) await addEntry(entry);
+    else await forEachObject(batch, ([, saved]) => saved?.entry.size ?? 0, addEntry);
   }
   return { plan, warnings: [...listWarnings(server, tally), ...listUndoWarnings(target, tally)] };
 }

@@ -12,7 +12,7 @@ import { canEvict } from './bucketCapacity';
 import { unpackPlan } from './packedEntries';
 import { saveOverwritten } from './saveOverwritten';
 import { entryChangedError, type WritableBucket } from './writableBucket';
-import { toFailure, writeEntry, type EntryWrite } from './writeEntry';
+import { toFailure, writeEntry } from './writeEntry';
 import { WriteWindow } from './writeWindow';
 
 /**
@@ -142,9 +142,12 @@ class EntryRestore {
           if (lostReason !== undefined) throw lostReason;
           advance(saved.object === undefined ? saved.entry.size : 0);
           const write = { backup, target, saved, live, advance, scan };
-          return this.write(index, write, message.body).then((result) => {
+          return writeEntry(write, message.body).then((result) => {
+            this.finish(index, result);
             if (mayFitAlone(saved, result))
-              repeats.push(() => this.write(index, { ...write, advance: () => advance(0) }, message.body));
+              repeats.push(async () =>
+                this.finish(index, await writeEntry({ ...write, advance: () => advance(0) }, message.body)),
+              );
           });
         });
       }
@@ -154,12 +157,6 @@ class EntryRestore {
       await window.drain();
     }
     for (const repeat of repeats) if (target.server.api.connection.lostReason === undefined) await repeat();
-  }
-
-  private async write(index: number, write: EntryWrite, body: Uint8Array): Promise<WriteResult> {
-    const result = await writeEntry(write, body);
-    this.finish(index, result);
-    return result;
   }
 
   /** Returns the indexes of the unfinished entries that a function accepts. Rejected entries are never among them. */

@@ -6,7 +6,12 @@ import { leafNodeChunkBytes, maxMessageBytesOf, safeMessageBytes } from '../../.
 import { mayCrossLeafNode } from '../../../nats/api/leafNodeRoute';
 import { objectOf } from '../../../nats/api/replies';
 import { parseSubject, type Subject } from '../../../nats/connection/subject';
-import { measureMessage, publishToStream, type Headers } from '../../../nats/messages/publishToStream';
+import {
+  measureMessage,
+  publishToStream,
+  type Headers,
+  type OutgoingMessage,
+} from '../../../nats/messages/publishToStream';
 import { bucketSubjectsOf } from '../../../util/bucketNames';
 import { createSubjectMatcher } from '../../../util/subjectFilter';
 import { describeEntry, originalTimeHeader, type Revision } from '../revisions';
@@ -82,7 +87,7 @@ export class WritableBucket {
     const subject = this.assertCanPublish(id, headers, body.length);
     const name = this.server.subjects.nameOf(id);
     try {
-      return await this.publish(name, subject, headers, body);
+      return await this.publish(name, { subject, headers, body });
     } catch (error) {
       const { serverCode } = toBackupError(error);
       const isConflict =
@@ -92,7 +97,7 @@ export class WritableBucket {
   }
 
   async publishChunk(name: string, nuid: string, body: Uint8Array): Promise<void> {
-    await this.publish(name, parseSubject(this.server.subjects.chunkSubjectOf(nuid)), [], body);
+    await this.publish(name, { subject: parseSubject(this.server.subjects.chunkSubjectOf(nuid)), headers: [], body });
   }
 
   /** Purges the chunks of an object. Returns a warning instead of throwing, because leftover chunks only use space. */
@@ -107,9 +112,12 @@ export class WritableBucket {
     }
   }
 
-  private async publish(name: string, subject: Subject, headers: Headers, body: Uint8Array): Promise<bigint> {
-    const operation = `Writing the ${describeEntry(this.server, name)}`;
-    return await publishToStream(this.server.api.connection, { subject, headers, body }, operation);
+  private publish(name: string, message: OutgoingMessage): Promise<bigint> {
+    return publishToStream(
+      this.server.api.connection,
+      message,
+      () => `Writing the ${describeEntry(this.server, name)}`,
+    );
   }
 
   /** Follows nats.go, which puts keys through a JetStream domain or API prefix, but not objects. */

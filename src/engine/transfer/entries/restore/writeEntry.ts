@@ -1,5 +1,5 @@
 import { createHash, randomUUID } from 'node:crypto';
-import { BackupError, toBackupError, toPlainError } from '../../../errors';
+import { BackupError, toBackupError, toPlainError, type PlainError } from '../../../errors';
 import { isPublishRejection } from '../../../nats/messages/publishToStream';
 import { objectOf } from '../../../nats/api/replies';
 import type { RestoredEntry } from '../../../results/bucketResults';
@@ -19,6 +19,11 @@ const maxBytesInFlight = 2 * 1024 * 1024;
 
 /** Codes with which `publishEntry` reports a failed local check or a failed condition. */
 const rejectionCodes: readonly BackupError['code'][] = ['invalidOption', 'limitExceeded', 'changedMeanwhile'];
+
+const missingWrite: PlainError = {
+  code: 'restoredDiffers',
+  message: 'The server acknowledged the write, but the bucket does not contain it.',
+};
 
 /** The restore of one entry. */
 export interface EntryWrite {
@@ -43,28 +48,26 @@ export function toFailure(thrown: unknown): Pick<RestoredEntry, 'outcome' | 'err
  *
  * @param body The body of the backed-up message.
  */
-export async function writeEntry(write: EntryWrite, body: Uint8Array): Promise<WriteResult> {
+export function writeEntry(write: EntryWrite, body: Uint8Array): Promise<WriteResult> {
   const { target, saved, live } = write;
   const { api, info } = target.server;
-  try {
-    if (canEvict(info.config)) reserveCapacity(target, (await api.streamInfo(info.config.name)).state, saved, live);
-  } catch (error) {
-    return toFailure(error);
-  }
-  return await (saved.object === undefined ? commitEntry(write, body) : writeObject(write, saved.object));
+  const start = () => (saved.object === undefined ? commitEntry(write, body) : writeObject(write, saved.object));
+  if (!canEvict(info.config)) return start();
+  return api
+    .streamInfo(info.config.name)
+    .then(({ state }) => reserveCapacity(target, state, saved, live))
+    .then(start, toFailure);
 }
 
 /**
  * Publishes a key's value or an object's metadata on condition that the entry is unchanged, and reads it back. Never
  * throws.
  */
-async function commitEntry({ target, saved, live, scan }: EntryWrite, body: Uint8Array): Promise<WriteResult> {
+async function commitEntry(write: EntryWrite, body: Uint8Array): Promise<WriteResult> {
+  const { target, saved, live, scan } = write;
   const { server } = target;
-  const { name } = saved.entry;
   const expected = live?.entry.revision ?? 0n;
-  let acknowledged: bigint | undefined;
-  let code: BackupError['code'] = 'restoredDiffers';
-  let cause = 'The server acknowledged the write, but the bucket does not contain it.';
+  let acknowledged: bigint;
   try {
     acknowledged = await target.publishEntry(saved.id, buildEntryHeaders(saved, server.info.config, expected), body);
   } catch (thrown) {
@@ -72,11 +75,28 @@ async function commitEntry({ target, saved, live, scan }: EntryWrite, body: Uint
     // After a connection is lost, the error has the code of that loss, which says nothing about the write.
     const isConnected = server.api.connection.lostReason === undefined;
     if (isConnected && (isPublishRejection(error) || rejectionCodes.includes(error.code))) return toFailure(error);
-    ({ code, message: cause } = error);
+    return await readBack(write, body, error);
   }
-  const stored = acknowledged && acknowledged > expected && scan?.isUseful ? await scan.find(acknowledged) : undefined;
+  const stored = acknowledged > expected && scan?.isUseful ? await scan.find(acknowledged) : undefined;
   if (stored?.subject.toString() === server.subjects.subjectOf(saved.id) && Buffer.compare(stored.body, body) === 0)
     return { outcome: 'restored', revision: stored.seq };
+  return await readBack(write, body, acknowledged);
+}
+
+/**
+ * Requests an entry from the leader, to find out whether it has a write. Never throws.
+ *
+ * @param reply The acknowledged revision, or the error that leaves the write in doubt.
+ */
+async function readBack(
+  { target: { server }, saved, live }: EntryWrite,
+  body: Uint8Array,
+  reply: bigint | BackupError,
+): Promise<WriteResult> {
+  const { name } = saved.entry;
+  const expected = live?.entry.revision ?? 0n;
+  const acknowledged = typeof reply === 'bigint' ? reply : undefined;
+  let { code, message: cause } = typeof reply === 'bigint' ? missingWrite : reply;
   try {
     const latest = await server.readEntry({ id: saved.id });
     // A delete marker has the same body as an empty value.

@@ -1,7 +1,7 @@
 import { maxConcurrentObjectBytes, maxConcurrentObjects } from '../objectLimits';
 import type { LiveRevision, Revision } from '../revisions';
 import { canEvict, findExceededLimit, measureEntry, measureWrite, type Usage } from './bucketCapacity';
-import { buildEntryHeaders, type WritableBucket } from './writableBucket';
+import type { WritableBucket } from './writableBucket';
 
 /** Limits of the entries that have been sent, but not read back yet. An entry with more bytes is written alone. */
 const keyLimits = { entries: 512, bytes: 1024 * 1024 };
@@ -39,9 +39,8 @@ export class WriteWindow {
     const { target, usage } = this;
     // The check for evictions needs the bucket's state after the previous write.
     if (canEvict(target.server.info.config)) return await start();
-    const headers = buildEntryHeaders(saved, target.server.info.config, live?.entry.revision ?? 0n);
-    const bytes = measureEntry(target, saved, live, headers);
-    const added = measureWrite(target, saved, live, headers);
+    const bytes = measureEntry(target, saved, live);
+    const added = measureWrite(target, saved, live, bytes);
     while (this.inFlight.length > 0 && !this.hasCapacityFor(bytes, saved.object && added)) {
       if (this.inFlight.length < 2 * keysPerBatch) this.startBatch();
       await this.finishOldest();
