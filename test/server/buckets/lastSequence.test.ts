@@ -38,11 +38,12 @@ function useStateBucket(url: () => string, replicas = 1) {
     readToEnd: () =>
       withBucket(async (kv) => {
         const { last_seq: last } = (await kv.status()).streamInfo.state;
+        // Without this message, the reader would wait indefinitely. The leader is asked, because the watch can read a replica that is behind.
+        await withClient(url(), (_, jsm) => jsm.streams.getMessage(stream, { seq: last }));
         const seen: string[] = [];
         for await (const each of await kv.watch({ resumeFromRevision: 1 })) {
           seen.push(`${each.revision} ${each.key}=${each.operation === 'PUT' ? each.string() : each.operation}`);
           if (each.revision === last) break;
-          assert.notEqual(each.delta, 0, `The reader would wait indefinitely for ${last} after ${seen.join()}.`);
         }
         return seen;
       }),

@@ -80,6 +80,15 @@ export function useSmallStore(version: string, replicas?: number) {
         // Unlike a creation, an update does not depend on how much the servers store.
         await jsm.streams.add({ name: 'NEIGHBOR', num_replicas: replicas === undefined ? 1 : 3, max_bytes: 1 });
         await jsm.streams.update('NEIGHBOR', { max_bytes: size * mebibyte });
+        if (replicas === undefined) return;
+        // A cluster places streams by the reports of its servers, which are up to a second old (`limitStatsz`).
+        const tooLarge = { name: 'PROBE', max_bytes: (16 - size) * mebibyte + 1 };
+        await eventually(() =>
+          assert.rejects(
+            jsm.streams.add(tooLarge).then(() => jsm.streams.delete(tooLarge.name)),
+            /insufficient/,
+          ),
+        );
       },
       { user: 'other', pass: 'x' },
     );
