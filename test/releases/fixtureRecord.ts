@@ -148,13 +148,10 @@ export interface StoredLostServer {
   recordedAt: number;
 }
 
-/**
- * A location with a set of the queue ORDERS. The next backup failed, because the server had skipped the queue's files.
- * A restore then loaded them, and they had none of the set's messages.
- */
-export interface StoredLoadedFiles {
+/** A location whose catalog has an observation that decides its status. */
+export interface StoredObservation {
   path: string;
-  /** Time shortly after the restore, in Unix milliseconds. */
+  /** Time shortly after the last operation, in Unix milliseconds. */
   recordedAt: number;
 }
 
@@ -216,7 +213,12 @@ export interface FixtureRecord extends ServerContents {
   shortLeader?: StoredShortLeader;
   addedStart?: StoredAddedStart;
   lostServer?: StoredLostServer;
-  loadedFiles?: StoredLoadedFiles;
+  /** A backup of the queue ORDERS failed, because the server had skipped its files. A restore loaded them, and they had none of the earlier set's messages. */
+  loadedFiles?: StoredObservation;
+  /** The restore of the missing stream ORDERS failed, because an application created it first. */
+  awaitedStream?: StoredObservation;
+  /** A backup missed the queue ORDERS, which was then restored from a salvaged set that had none of the earlier set's messages. */
+  restoredSalvage?: StoredObservation;
   accounts?: StoredAccounts;
   memorySet?: StoredMemorySet;
   salvage?: StoredSalvage;

@@ -31,7 +31,7 @@ import {
 } from './writeIncidents';
 import { writeInterruptedRepairs } from './writeInterruptedRepairs';
 import { writeOperations } from './writeOperations';
-import { writeLoadedFiles, writeLostServer } from './writeRecoveryRecords';
+import { writeAwaitedStream, writeLoadedFiles, writeLostServer, writeRestoredSalvage } from './writeRecoveryRecords';
 import { writeScheduleState } from './writeScheduleState';
 
 /**
@@ -75,7 +75,11 @@ export async function writeFixture(release: Release, { url, version }: NatsServe
       lostServer: await writeLostServer(run, version),
       accounts: await writeAccounts(run, version),
     }),
-    ...(hasAllItems && { loadedFiles: await writeLoadedFiles(run, version) }),
+    ...(hasAllItems && {
+      loadedFiles: await writeLoadedFiles(run, version),
+      awaitedStream: await writeAwaitedStream(run, version),
+      restoredSalvage: await writeRestoredSalvage(run, version),
+    }),
     ...(hasArchiveV2(version) && { addedStart: await writeAddedStart(run, version) }),
   };
 

@@ -13,9 +13,10 @@ import {
   publishNumbered,
   readConsumer,
 } from '../support/streams/consumerClients';
-import { incidentContext, incidentsFolderName, type StoredLoadedFiles, type StoredLostServer } from './fixtureRecord';
+import { deleteStream } from '../support/streams/sampleStreams';
+import { incidentContext, incidentsFolderName, type StoredLostServer, type StoredObservation } from './fixtureRecord';
 import type { FixtureRun } from './fixtureRun';
-import { backUp } from './incidentSteps';
+import { appendMessages, backUp, restore } from './incidentSteps';
 
 /** Writes the location that {@link StoredLostServer} describes. */
 export async function writeLostServer({ release, folder }: FixtureRun, version: string): Promise<StoredLostServer> {
@@ -46,8 +47,8 @@ export async function writeLostServer({ release, folder }: FixtureRun, version: 
   }
 }
 
-/** Writes the location that {@link StoredLoadedFiles} describes. */
-export async function writeLoadedFiles({ release, folder }: FixtureRun, version: string): Promise<StoredLoadedFiles> {
+/** Writes the location of `FixtureRecord.loadedFiles`. */
+export async function writeLoadedFiles({ release, folder }: FixtureRun, version: string): Promise<StoredObservation> {
   const path = `${incidentsFolderName}/loaded-files`;
   const location = join(folder, path);
   const { engine, toolVersion } = release;
@@ -74,5 +75,54 @@ export async function writeLoadedFiles({ release, folder }: FixtureRun, version:
     } finally {
       await server.stop();
     }
+  });
+}
+
+/** Writes the location of `FixtureRecord.awaitedStream`. */
+export async function writeAwaitedStream({ release, folder }: FixtureRun, version: string): Promise<StoredObservation> {
+  const path = `${incidentsFolderName}/awaited-stream`;
+  const location = join(folder, path);
+  const { engine, toolVersion } = release;
+  return await withNatsServer({ version }, async ({ url }) => {
+    await appendMessages(url, 'ORDERS', 3);
+    const source = await backUp(release, url, location);
+    await deleteStream(url, 'ORDERS');
+    const settings = plainSettings(url, incidentContext);
+    const request = {
+      ...restoreRequest(settings, source, { streams: ['ORDERS'] }),
+      safetyFolder: location,
+      toolVersion,
+    };
+    const { result: plan } = await finishRun((ctx) => engine.planRestore!(request, ctx));
+    await appendMessages(url, 'ORDERS', 1);
+    const { result } = await finishRun((ctx) => engine.restore!(request, plan, ctx));
+    assert.equal(result.streams[0]?.error?.code, 'streamExists');
+    return { path, recordedAt: Date.now() };
+  });
+}
+
+/** Writes the location of `FixtureRecord.restoredSalvage`. */
+export async function writeRestoredSalvage(
+  { release, folder }: FixtureRun,
+  version: string,
+): Promise<StoredObservation> {
+  const path = `${incidentsFolderName}/restored-salvage`;
+  const backupFolder = join(folder, path);
+  const { engine, toolVersion } = release;
+  const salvaged = await withNatsServer({ version }, async (server) => {
+    await createNumberedStream(server.url, 'ORDERS', 3, { retention: 'workqueue' });
+    await createConsumer(server.url, 'ORDERS', 'billing');
+    await backUp(release, server.url, backupFolder);
+    await publishNumbered(server.url, 'ORDERS', 2);
+    await consume(server.url, 'ORDERS', 'billing', 3);
+    await server.end();
+    const request = { source: server.storeDirectory, backupFolder, context: incidentContext, toolVersion };
+    return (await finishRun((ctx) => engine.salvageStore!(request, ctx))).result.directory!;
+  });
+  return await withNatsServer({ version }, async ({ url }) => {
+    await appendMessages(url, 'OTHER', 1);
+    await backUp(release, url, backupFolder);
+    await restore(release, url, backupFolder, salvaged);
+    return { path, recordedAt: Date.now() };
   });
 }

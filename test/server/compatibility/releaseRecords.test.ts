@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { mock } from 'node:test';
 import { dismissResetConsumers } from '../../../src/engine';
 import { readConsumerRecords } from '../../../src/engine/catalog/logs/consumerLog';
+import { readHistory } from '../../../src/engine/catalog/logs/historyLog';
 import { readRecordedSteps } from '../../../src/engine/catalog/logs/runbookLog';
 import { incidentContext as context, readFixtures, storedFolderName } from '../../releases/fixtureRecord';
 import { buildAccountConfig } from '../../releases/writeAccounts';
@@ -13,7 +14,7 @@ import { newestVersion } from '../../support/servers/tools';
 import { useLocation } from './fixtureCopy';
 
 for (const { folder, record } of readFixtures()) {
-  const { commit, lostServer, loadedFiles, accounts } = record;
+  const { commit, lostServer, awaitedStream, accounts } = record;
 
   if (lostServer !== undefined) {
     describe(`the loss of a server that ${commit} assessed @quick`, () => {
@@ -40,15 +41,33 @@ for (const { folder, record } of readFixtures()) {
     });
   }
 
-  if (loadedFiles !== undefined) {
-    describe(`the skipped files that a restore of ${commit} loaded @quick`, () => {
-      const { pathOf, readStatus } = useLocation(folder, loadedFiles);
+  if (awaitedStream !== undefined) {
+    describe(`the failed restore that ${commit} recorded @quick`, () => {
+      const { pathOf } = useLocation(folder, awaitedStream);
 
-      it('close the loss only with the mark of their observation', async () => {
+      it('marks its stream as awaited, which is no deletion', async () => {
+        const { observations } = await readHistory(pathOf(), context);
+        assert.deepEqual(
+          observations.map(({ stream, isAwaited }) => [stream, isAwaited]),
+          [['ORDERS', true]],
+        );
+      });
+    });
+  }
+
+  for (const [stored, field] of [
+    [record.loadedFiles, 'isLoaded'],
+    [record.restoredSalvage, 'salvagedFrom'],
+  ] as const) {
+    if (stored === undefined) continue;
+    describe(`the observation of ${commit} in ${stored.path} @quick`, () => {
+      const { pathOf, readStatus } = useLocation(folder, stored);
+
+      it(`closes the loss only with ${field}`, async () => {
         assert.equal((await readStatus()).status, 'ok');
         for (const name of readdirSync(pathOf('.catalog', 'history'))) {
           const file = pathOf('.catalog', 'history', name);
-          writeFileSync(file, readFileSync(file, 'utf8').replace('"isLoaded"', '"unknown"'));
+          writeFileSync(file, readFileSync(file, 'utf8').replace(`"${field}"`, '"unknown"'));
         }
         assert.equal((await readStatus()).status, 'reset');
       });
