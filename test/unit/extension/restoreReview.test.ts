@@ -362,7 +362,13 @@ describe('the restore review', () => {
       const adjust = () =>
         ({
           expected: { messages: 1, bytes },
-          replaces: { state: { messages: 8, bytes }, lostMessages: 7, changedConsumers: 0, rewoundConsumers: 0 },
+          replaces: {
+            state: { messages: 8, bytes },
+            lostMessages: 7,
+            changedConsumers: 0,
+            rewoundConsumers: 0,
+            deletedConsumers: 0,
+          },
           consumersInUse: [],
           warnings: [{ kind: 'newerRemoved', text: 'Some are newer.' }],
         }) as unknown as Partial<PlannedStream>;

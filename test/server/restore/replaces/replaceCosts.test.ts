@@ -177,6 +177,7 @@ eachServerTiered('the plan of a replace', (server) => {
     const warnings = planned.warnings.map(textOfWarning);
     assert.match(warnings[1] ?? '', /BILLING moves forward from ack floor 0 to 150/);
     assert.deepEqual([planned.replaces?.changedConsumers, planned.replaces?.rewoundConsumers], [2, 0]);
+    assert.equal(planned.replaces?.deletedConsumers, 1);
   });
 
   it('warns that the existing stream is a different one if the backup is of an unrelated stream with the same name', async () => {

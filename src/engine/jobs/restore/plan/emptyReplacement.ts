@@ -67,6 +67,7 @@ export async function planEmptyReplacement(
       lostMessages: 0,
       changedConsumers: deleted.length + consumerChanges.length,
       rewoundConsumers: 0,
+      deletedConsumers: deleted.length,
       consumers: listing.consumers.map(({ name }) => name),
     },
     emptyOriginal: {

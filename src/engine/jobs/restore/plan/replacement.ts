@@ -141,6 +141,7 @@ export async function planReplacement(
       lostMessages,
       changedConsumers: consumerChanges.count,
       rewoundConsumers: consumerChanges.rewoundCount,
+      deletedConsumers: consumerChanges.deletedCount,
       consumers: [...consumers.consumers.map(({ name }) => name), ...consumers.missing],
     },
     warnings: [

@@ -342,6 +342,8 @@ export interface ReplacementEffect {
   changedConsumers: number;
   /** Number of those consumers that move back, and can deliver acknowledged messages again. */
   rewoundConsumers: number;
+  /** Number of the changed consumers that are deleted, because the backup does not have them. */
+  deletedConsumers: number;
   /** Names of all existing consumers. */
   consumers: string[];
 }

@@ -139,8 +139,12 @@ function describeCosts({ action, request }: RowChoice, planned: PlannedStream | 
     return [{ text: t('None') }, owed + redelivered === 0 ? repeats : deliveries];
   }
   if (planned.replaces === undefined) return both({ text: t('Unknown'), isWarning: true });
-  const { lostMessages: lost, changedConsumers: changed, rewoundConsumers: rewound } = planned.replaces;
-  const deleted = countDeletedConsumers(planned);
+  const {
+    lostMessages: lost,
+    changedConsumers: changed,
+    rewoundConsumers: rewound,
+    deletedConsumers: deleted,
+  } = planned.replaces;
   const changes = joinWithDots(
     deleted > 0 ? t('{0} deleted', groupDigits(deleted)) : '',
     rewound > 0 ? t('{0} rewound', groupDigits(rewound)) : '',
@@ -150,13 +154,6 @@ function describeCosts({ action, request }: RowChoice, planned: PlannedStream | 
     lost === 0 ? { text: t('None') } : { text: t('Up to {0}', groupDigits(lost)), isWarning: true },
     changed === 0 ? { text: t('None') } : { text: changes, isWarning: true },
   ];
-}
-
-function countDeletedConsumers(planned: PlannedStream): number {
-  const { replaces, upload } = planned;
-  if (replaces === undefined || upload === undefined || !hasNote(planned, 'consumersDeleted')) return 0;
-  const saved = new Set([...upload.summary.consumers, ...upload.source.missingConsumers].map(({ name }) => name));
-  return replaces.consumers.filter((name) => !saved.has(name)).length;
 }
 
 function listLinks(review: RestoreReview, { row, action }: RowChoice): RowView['links'] {

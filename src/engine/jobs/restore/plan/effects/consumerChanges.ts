@@ -9,7 +9,7 @@ const maxListedConsumers = 5;
 
 /**
  * Returns the plan's warnings about how a replace affects the consumers of the existing stream, the number of
- * consumers that it moves or deletes, and how many of those it rewinds.
+ * consumers that it moves or deletes, and how many of those it rewinds and deletes.
  *
  * @param hasReusedSequences Whether the same sequence refers to different messages in the stream and in the backup.
  */
@@ -17,7 +17,7 @@ export function describeConsumerChanges(
   { consumers, missing }: ConsumerListing,
   { summary, source, rewritten }: PlannedUpload,
   hasReusedSequences: boolean,
-): { warnings: PlanWarning[]; count: number; rewoundCount: number } {
+): { warnings: PlanWarning[]; count: number; rewoundCount: number; deletedCount: number } {
   // A filter removes dropped messages from the pending ones, which is not a move of the consumer.
   const archived = [...summary.consumers, ...(rewritten?.original.consumers ?? [])];
   const { lastSeq } = rewritten?.original ?? summary;
@@ -61,6 +61,7 @@ export function describeConsumerChanges(
     warnings,
     count: moves.length + deleted.length,
     rewoundCount: moves.filter(({ isRewind }) => isRewind).length,
+    deletedCount: deleted.length,
   };
 }
 
