@@ -228,7 +228,7 @@ describe('a user who has not read the manual', () => {
   });
 
   it('is offered the merge that completes an upload which was canceled on a slow link', async () => {
-    await createBigStream(url, { name: 'BIG', megabytes: 24 });
+    await createBigStream(url, { name: 'BIG', megabytes: 24, keepsFormat: true });
     await backUp();
     await deleteStream('BIG');
     const relay = await startRelay({ target: new URL(url).host, bytesPerSecond: 512 * 1024 });
