@@ -42,6 +42,7 @@ const statusLabels: Readonly<Record<StreamStatus, string>> = {
   shortReplica: 'short replica',
   paused: 'rejects publishers',
   unfinishedRestore: 'unfinished restore',
+  unfinishedApply: 'unfinished apply',
   consumerAhead: 'consumer skips messages',
   positionsToRestore: 'positions to restore',
   noFreeServer: 'available, no spare server',

@@ -538,6 +538,8 @@ export interface SeenStream {
   isPaused?: true;
   /** Present if a running or interrupted restore has given the stream temporary values. */
   unfinishedRestore?: Advice;
+  /** Present if an apply has begun the stream's steps, and is running or was interrupted. Absent if the stream is in `closedStreams`. */
+  unfinishedApply?: Advice;
   leftByRestore?: LeftByRestore;
   /** Present if the listing omitted the stream and it was not queried individually. */
   wasNotQueried?: true;

@@ -70,8 +70,9 @@ function renderAssessment({ context, runbook, offline }: RunbookPage): PageLine[
 function renderPhases({ context, runbook, offline }: RunbookPage): PageLine[] {
   const steps = offline?.steps ?? runbook?.steps ?? [];
   const deleted = offline === undefined && runbook !== undefined ? renderDeletedStreams(runbook.report) : [];
-  const closed = offline === undefined && runbook !== undefined ? renderClosedStreams(runbook.report) : [];
-  if (steps.length + deleted.length + closed.length === 0) return ['', styled('success', t('No action is needed.'))];
+  const unfinished = offline === undefined && runbook !== undefined ? renderUnfinishedWork(runbook.report) : [];
+  if (steps.length + deleted.length + unfinished.length === 0)
+    return ['', styled('success', t('No action is needed.'))];
   const stepLines = phases.flatMap((phase) => {
     const lines = steps.flatMap((step) =>
       step.phase === phase ? ['', ...renderStep(step), ...renderStepButtons(step, context, runbook?.report)] : [],
@@ -79,7 +80,7 @@ function renderPhases({ context, runbook, offline }: RunbookPage): PageLine[] {
     return lines.length === 0 ? [] : ['', styled('heading', formatPhaseTitle(phase, steps)), ...lines];
   });
   const completion = offline === undefined && runbook?.isComplete ? renderCompletion(steps) : [];
-  return [...completion, ...closed, ...stepLines, ...deleted];
+  return [...completion, ...unfinished, ...stepLines, ...deleted];
 }
 
 function renderCompletion(steps: readonly RunbookStep[]): PageLine[] {
@@ -89,12 +90,19 @@ function renderCompletion(steps: readonly RunbookStep[]): PageLine[] {
   return ['', styled('success', text)];
 }
 
-function renderClosedStreams({ context, closedStreams = [] }: RecoveryReport): PageLine[] {
-  return closedStreams.flatMap(({ text, steps = [] }) => [
-    '',
-    styled('error', text),
-    ...arrangeButtons(toStepButtons(steps, context), 2),
-  ]);
+/** Renders the advice for the streams that an operation has left closed or with temporary values. No step covers them. */
+function renderUnfinishedWork({ context, streams, closedStreams = [] }: RecoveryReport): PageLine[] {
+  const closed = new Set(closedStreams.map(({ name }) => name));
+  const open = streams
+    .filter(({ name }) => !closed.has(name))
+    .flatMap(({ unfinishedRestore, unfinishedApply }) => unfinishedRestore ?? unfinishedApply ?? []);
+  const render = (style: 'error' | 'warning', advice: typeof open) =>
+    advice.flatMap(({ text, steps = [] }) => [
+      '',
+      styled(style, text),
+      ...arrangeButtons(toStepButtons(steps, context), 2),
+    ]);
+  return [...render('error', closedStreams), ...render('warning', open)];
 }
 
 /** Names the missing streams that count as deleted, because some losses cannot be distinguished from a deletion. */

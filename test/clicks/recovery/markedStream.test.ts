@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
-import { withMark } from '../../../src/engine/config/fields/marks';
+import { withApplyMark, withMark } from '../../../src/engine/config/fields/marks';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
+import { eventually } from '../../support/eventually';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { newestVersion } from '../../support/servers/tools';
 import { requestApi } from '../../support/streams/consumerClients';
@@ -36,5 +37,24 @@ describe('A stream whose restore was killed on another machine', () => {
     await vscode.screenshot('marked-finished');
     const { config, state } = await withClient(url, (_, jsm) => jsm.streams.info('JOBS'));
     assert.deepEqual([config.retention, state.messages], ['interest', 1]);
+  });
+});
+
+describe('A stream whose apply was killed while it accepts messages', () => {
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
+
+  it('is at risk in the Recovery view, and its runbook says how to finish the apply', async () => {
+    const { url } = cleanUp(await startNatsServer({ version: newestVersion }), (each) => each.stop());
+    const config = withApplyMark({ name: 'JOBS', retention: 'interest' }, ['retention'], {});
+    await withClient(url, (client) => requestApi(client, 'STREAM.CREATE.JOBS', config));
+    const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }), (each) => each.close());
+    await vscode.openContainer('JetStream');
+    await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
+    await vscode.treeRow('Recovery', /^JOBSunfinished apply/);
+    await vscode.screenshot('unfinished-apply');
+    await vscode.clickRowButton('Recovery', /^shop/, 'Open Runbook');
+    await eventually(async () => assert.match(await vscode.editorText(), /apply\s+the\s+same\s+files\s+again/));
+    await vscode.screenshot('unfinished-apply-runbook');
   });
 });

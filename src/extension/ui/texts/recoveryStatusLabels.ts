@@ -17,6 +17,7 @@ const recoveryStatusLabels: Readonly<Record<StreamStatus, string>> = {
   shortReplica: t('short replica'),
   paused: t('rejects publishers'),
   unfinishedRestore: t('unfinished restore'),
+  unfinishedApply: t('unfinished apply'),
   consumerAhead: t('consumer skips messages'),
   positionsToRestore: t('positions to restore'),
   noFreeServer: t('available, no spare server'),

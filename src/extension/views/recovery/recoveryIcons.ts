@@ -26,6 +26,7 @@ export const recoveryStatusIcons: Readonly<Record<StreamStatus, ThemeIcon>> = {
   noLeader: new ThemeIcon('error', errorColor),
   shortReplica: new ThemeIcon('warning', warningColor),
   unfinishedRestore: new ThemeIcon('warning', warningColor),
+  unfinishedApply: new ThemeIcon('warning', warningColor),
   paused: new ThemeIcon('warning', warningColor),
   consumerAhead: new ThemeIcon('warning', warningColor),
   positionsToRestore: new ThemeIcon('warning', warningColor),

@@ -3,7 +3,7 @@ import { buildRunbook } from '../../../../src/engine/jobs/recovery/runbook/runbo
 import { layOutLine } from '../../../../src/extension/editors/page/pageLine';
 import { renderRunbook } from '../../../../src/extension/editors/runbookText';
 import type { RunbookPage } from '../../../../src/extension/services/recovery/runbooks';
-import { createStream, createTopology } from '../../jobs/recovery/pictures';
+import { createStream, createTopology, sampleBackup } from '../../jobs/recovery/pictures';
 import { buildReport } from '../../jobs/recovery/runbooks';
 
 describe('the status in a runbook', () => {
@@ -26,6 +26,14 @@ describe('the status in a runbook', () => {
       'available, no spare server: ORDERS',
     ]);
   });
+
+  for (const field of ['unfinishedApply', 'unfinishedRestore'])
+    it(`gives the advice for a stream with ${field}, although no step covers it`, async () => {
+      const stream = createStream('n1 n2 n3', { [field]: { text: 'Finish it.' }, lastVerifiedBackup: sampleBackup });
+      const runbook = await buildRunbook(buildReport(createTopology('n1 n2 n3'), stream));
+      const lines = renderRunbook({ context: 'shop', runbook } as RunbookPage).map((line) => layOutLine(line).text);
+      assert.equal(lines.findLast(Boolean), 'Finish it.');
+    });
 
   it('reports a complete recovery only after a failure has ended', async () => {
     const build = (servers: string, before?: RunbookPage['runbook']) =>

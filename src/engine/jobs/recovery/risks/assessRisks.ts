@@ -22,6 +22,7 @@ const severityByStatus: Readonly<Record<StreamStatus, Severity | undefined>> = {
   shortReplica: 'warning',
   paused: 'warning',
   unfinishedRestore: 'warning',
+  unfinishedApply: 'warning',
   consumerAhead: 'warning',
   positionsToRestore: 'warning',
   noFreeServer: 'warning',

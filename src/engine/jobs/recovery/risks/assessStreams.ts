@@ -47,11 +47,12 @@ export function assessStream(
     findConsumersAhead(stream),
     findUnfinishedRestore(stream),
   ];
+  const status = problems.reduce(addProblem, classifyStream(stream, conditions, clusterState, streamsByName));
   return {
     ...stream,
     quorumNeeded: quorumOf(stream.replicas),
     current: stream.peers.filter(({ state }) => state === 'current').length,
-    ...problems.reduce(addProblem, classifyStream(stream, conditions, clusterState, streamsByName)),
+    ...withUnfinishedApply(status, stream),
     conditions,
   };
 }
@@ -77,6 +78,13 @@ function findPause({ name, isPaused }: SeenStream): StreamVerdict | undefined {
 
 function findUnfinishedRestore({ unfinishedRestore }: SeenStream): StreamVerdict | undefined {
   return unfinishedRestore && { verdict: 'unfinishedRestore', why: unfinishedRestore.text };
+}
+
+/** Explains an unfinished apply. The verdict is unchanged, so that the runbook still has the steps for the stream's replicas. */
+function withUnfinishedApply(status: StreamVerdict, { unfinishedApply }: SeenStream): StreamVerdict {
+  if (unfinishedApply === undefined) return status;
+  const { text } = unfinishedApply;
+  return { ...status, why: status.verdict === 'healthy' ? text : `${status.why} ${text}` };
 }
 
 /** Adds a problem to a status. It determines the status if the stream needs no other action. */

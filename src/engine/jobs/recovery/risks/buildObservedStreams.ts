@@ -1,3 +1,4 @@
+import { findUnfinishedApply } from '../../../config/fields/findUnfinishedApply';
 import { hasPlaceholderSubject } from '../../../config/names/pausedSubject';
 import type { BackupError } from '../../../errors';
 import type { JsonObject, StreamInfo } from '../../../model';
@@ -75,6 +76,7 @@ export function* buildObservedStreams(
       ...(info?.config.retention === 'interest' && { hasInterestRetention: true as const }),
       ...(info !== undefined && hasPlaceholderSubject(info.config) && { isPaused: true as const }),
       ...toUnfinishedRestore(findUnfinishedRestoreError(info?.config)),
+      ...unfinishedApplyOf(info),
       ...(differing === undefined ? {} : { differing }),
       ...(leftover === undefined ? {} : { leftByRestore: leftover }),
       ...(reason === undefined ? {} : { needsNewerServer: reason }),
@@ -182,4 +184,10 @@ function mirrorOf(info: StreamInfo | undefined): { mirrorOf?: string } {
 
 function toUnfinishedRestore(error: BackupError | undefined): Pick<SeenStream, 'unfinishedRestore'> {
   return error ? { unfinishedRestore: { text: error.message, ...stepsFieldOf([error]) } } : {};
+}
+
+/** Omits a stream that rejects publishers, because the report lists it among the closed streams. */
+function unfinishedApplyOf(info: StreamInfo | undefined): Pick<SeenStream, 'unfinishedApply'> {
+  const apply = info && findUnfinishedApply(info.config);
+  return apply === undefined || apply.isClosed ? {} : { unfinishedApply: { text: apply.text } };
 }

@@ -81,13 +81,15 @@ function explainStream(
   stream: StreamRecovery,
   streamsByName: ReadonlyMap<string, StreamRecovery>,
 ): RiskGroups['notes'] {
-  const { name, verdict, why, repair, isPaused, consumersAhead, shortReplicas, unfinishedRestore } = stream;
+  const { name, verdict, why, repair, isPaused, consumersAhead, shortReplicas, unfinishedRestore, unfinishedApply } =
+    stream;
   const isPlainLoss = verdict === 'behindBackup' && !hasUnusualLoss(stream) && !findMirrorAhead(stream, streamsByName);
   const isGrouped = verdict === 'healthy' || isPlainLoss || stream.isOffline || lacksServer(stream);
   const kind = [
     verdict,
     repair?.reason,
     isPaused && 'paused',
+    unfinishedApply && 'unfinishedApply',
     consumersAhead && 'consumerAhead',
     shortReplicas ? 'shortReplica' : stream.differing?.length && 'differing',
     stream.peers.some(({ silent }) => silent) && 'silent',
@@ -95,7 +97,7 @@ function explainStream(
     .filter(Boolean)
     .join(' ');
   return [
-    ...(isGrouped && !isPaused && !consumersAhead && !shortReplicas && !unfinishedRestore
+    ...(isGrouped && !isPaused && !consumersAhead && !shortReplicas && !unfinishedRestore && !unfinishedApply
       ? []
       : [createNote(kind, name, why)]),
     ...(hasQuietLoss(repair) ? [createNote(repair.reason, name, repair.why)] : []),

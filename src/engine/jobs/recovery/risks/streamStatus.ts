@@ -13,6 +13,8 @@ export type StreamStatus =
   /** A replica is running, but too few to accept messages. */
   | 'noQuorum'
   | 'backupMismatch'
+  /** The replicas need no action, but an apply has not finished its steps. */
+  | 'unfinishedApply'
   /** Only the consumers that the loss of a server has reset need an action. */
   | 'positionsToRestore'
   | 'singleCopy';
@@ -20,7 +22,9 @@ export type StreamStatus =
 export function statusOf(stream: StreamRecovery): StreamStatus {
   const { verdict } = stream;
   if (stream.isOffline) return verdict === 'noWayBack' ? 'offlineWithoutBackup' : 'offline';
-  if (stream.resetConsumers && (verdict === 'healthy' || verdict === 'healsByItself')) return 'positionsToRestore';
+  const areReplicasSound = verdict === 'healthy' || verdict === 'healsByItself';
+  if (stream.unfinishedApply && areReplicasSound) return 'unfinishedApply';
+  if (stream.resetConsumers && areReplicasSound) return 'positionsToRestore';
   if (stream.hasSingleCopy) return 'singleCopy';
   if (verdict === 'behindBackup') return lossStatusOf(stream.repair);
   if (verdict !== 'noFreeServer' && verdict !== 'waitsForPeerRemoval') return verdict;
