@@ -46,6 +46,12 @@ describe('the reports of an incident on a terminal', () => {
     return result.sets.map(({ isBeforeReset, isAfterReset }) => (isBeforeReset ? 'before' : isAfterReset && 'after'));
   }
 
+  it('count a missing stream in the long form of an assessment, and do not deny its loss', async () => {
+    await site.connect((jsm) => jsm.streams.delete('MAIL'));
+    const lines = await show(0, 'assess', '--verbose');
+    assert.equal(lines.at(-1), 'No existing stream needs an action. 1 stream exists only in backups.');
+  });
+
   it('state a wipe once, and print a command that repairs it', async () => {
     await site.wipe();
     for (const name of names) await site.create(name, 2);

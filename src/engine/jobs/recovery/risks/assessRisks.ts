@@ -109,8 +109,14 @@ export function assessRisks(report: RecoveryReport, hasSystemContext = false): A
     return createAssessment('degraded', `${quorumNote}Streams that need attention: ${needingAction.length}.`, findings);
   }
   if (limitsInReach) return createAssessment('degraded', "The account's storage limit needs attention.", findings);
-  const summary = `Assessed ${countOf(report.streams.length, 'stream')}: none is lost or waiting for an action.`;
+  const summary = summarizeSoundAccount(report);
   return hasSystemContext && !report.allServers
     ? createAssessment('incomplete', `The system context could not be used. ${summary}`, findings)
     : createAssessment('ok', summary, findings);
+}
+
+/** Does not deny a loss if a stream is missing, because some losses cannot be distinguished from a deletion. */
+function summarizeSoundAccount({ streams, onlyInBackups: { length: missing } = [] }: RecoveryReport): string {
+  if (missing === 0) return `Assessed ${countOf(streams.length, 'stream')}: none is lost or waiting for an action.`;
+  return `No existing stream needs an action. ${countOf(missing, 'stream')} ${missing === 1 ? 'exists' : 'exist'} only in backups.`;
 }
