@@ -120,10 +120,13 @@ async function restoreFromMirror(
   await assertUsableSafetyLocation(invocation, { location: safetyFolder, context: settings.context }, false);
 
   const inferredNote = `The subjects ${subjects.join(', ')} were inferred from the messages. To set others, use --config.`;
-  const steps = buildPromotionSteps(mirror, origin).filter(({ command }) => command?.id !== 'promoteMirror');
+  const steps = buildPromotionSteps(mirror, origin);
+  const texts = steps.map(({ text, why = '' }) => `${text} ${why}`);
+  const copyIndex = steps.findIndex(({ command }) => command?.id === 'promoteMirror');
   const notes = [
     ...(mirror.subjectsAreKnown || specified ? [] : [inferredNote]),
-    ...steps.map(({ text, why = '' }) => `${text} ${why}`),
+    ...texts.slice(0, copyIndex),
+    `${origin} gets the consumers and limits of ${stream}.`,
   ];
   let outcome: Outcome | undefined;
   const runPlan = async (request: RestoreRequest, plan: RestorePlan) => {
@@ -134,6 +137,8 @@ async function restoreFromMirror(
       ctx,
     );
     outcome = run;
+    if (run.result.streams.some((each) => each.outcome === 'restored'))
+      outcome = { ...run, nextSteps: [...texts.slice(copyIndex + 1), ...(outcome.nextSteps ?? [])] };
     return run.result;
   };
   const { streams } = await promoteMirror({ ...options, mirror, runPlan }, ctx);

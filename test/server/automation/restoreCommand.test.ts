@@ -270,6 +270,30 @@ describe('the restore command', () => {
     assert.deepEqual(await promote('--name', 'other'), { subjects: ['ORDERS'], isInferred: false });
   });
 
+  it('advises the steps that follow the copy of a mirror only after that copy', async () => {
+    await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' } }));
+    await eventually(async () => assert.deepEqual(await readPayloads(server.url, 'COPY'), ['old']));
+    await backUp();
+    await deleteStream('ORDERS');
+    const unapproved = await run(2, 'restore', '--from-mirror', 'COPY');
+    assert.doesNotMatch(unapproved.out + unapproved.log, /Resume publishing|Restore the consumers/);
+    assert.match(unapproved.out + unapproved.log, /ORDERS gets the consumers and limits of COPY/);
+    const { out } = await run(0, 'restore', '--from-mirror', 'COPY', '--yes');
+    assert.match(out, /Restored [^]*Restore the consumers and limits of ORDERS[^]*Resume publishing/);
+  });
+
+  it('lists the other streams for a pattern or an unknown name, but not for the name of a stream', async () => {
+    await backUp();
+    await deleteStream('ORDERS');
+    const plan = async (exitCode: number, selection: string) => {
+      const { out, log } = await run(exitCode, 'restore', '--stream', selection, '--dry-run');
+      return out + log;
+    };
+    assert.doesNotMatch(await plan(0, 'ORDERS'), /EVENTS/);
+    assert.match(await plan(0, 'ORD*'), /not selected: EVENTS/);
+    assert.match(await plan(1, 'ORDER'), /not selected: EVENTS and ORDERS/);
+  });
+
   it('requires another safety directory if the safety backup cannot be written', async () => {
     await backUp();
     writeFileSync(folder('file'), '');

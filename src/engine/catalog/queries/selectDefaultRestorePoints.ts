@@ -1,7 +1,12 @@
 import { BackupError } from '../../errors';
 import { createRepairStep, type NextStep } from '../../nextStep';
 import type { StreamMismatch, VerifiedBackup } from '../../results/recoveryResults';
-import { isStreamSelected, selectStreams, type StreamSelection } from '../../util/streamSelection';
+import {
+  hasPatternsOrExclusions,
+  isStreamSelected,
+  selectStreams,
+  type StreamSelection,
+} from '../../util/streamSelection';
 import type { Catalog } from '../catalog';
 import type { CatalogOptions } from '../catalogReader';
 import { describeLossesWithoutBackup } from './describeQuietLosses';
@@ -80,7 +85,9 @@ export async function selectDefaultRestorePoints(
   for (const { text } of describeLossesWithoutBackup(catalog, (stream) => isStreamSelected(stream, request)))
     result.notes.push(text);
   const unselected = known.filter((stream) => !isStreamSelected(stream, request));
-  if (unselected.length > 0) result.notes.push(describeUnselected(unselected));
+  // A user who has named the streams needs the other names only to correct a mistyped one.
+  const mayMissStreams = hasPatternsOrExclusions(request) || result.unavailable.size > 0;
+  if (unselected.length > 0 && mayMissStreams) result.notes.push(describeUnselected(unselected));
   return { ...result, gaps: describeIgnoredSets(location, request, result.points) };
 }
 
