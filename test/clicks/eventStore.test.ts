@@ -27,7 +27,7 @@ describe('An event store in the workbench', () => {
     await vscode.runCommand('NATS JetStream: Roll Back Stream…');
     await vscode.waitForInputPrompt(/Drop all messages after/);
     await vscode.typeInput('25');
-    await vscode.waitForDialog(/error 10071/);
+    await vscode.waitForDialog(/would block an event store/);
     await vscode.screenshot('event-store-rollback');
     await vscode.answerDialog('Use Next Sequence "backup"…');
     await vscode.waitForDialog(/uses sequences 26 to 30 again/);

@@ -29,6 +29,10 @@ describe('Roll Back Stream by clicks', () => {
     await vscode.typeInput(lastGoodTime);
     await vscode.waitForDialog(/Keeps 9 messages and drops 5 messages, starting at sequence 11/);
     await vscode.screenshot('roll-back-plan');
+    await vscode.waitForDialog(/^[^•]*• During the restore[^•]*• The last sequence[^•]*• First stop the clients[^•]*$/);
+    await vscode.answerDialog('Show Details');
+    await vscode.waitForDialog(/Consumer AHEAD.*error 10071.*restart the clients/s);
+    await vscode.screenshot('roll-back-details');
     await vscode.answerDialog('Roll Back');
     await vscode.waitForInputPrompt(/ORDERS will lose 5 messages/);
     await vscode.typeInput('ORDERS');

@@ -65,7 +65,7 @@ describe('Roll Back Stream', () => {
     await run('showMessages', { context, stream });
     await pressPageButton('Roll Back…');
     await prompts.pick('11');
-    await prompts.answerDialog(/will have no message.*error 10071/, 'Use Next Sequence "backup"…');
+    await prompts.answerDialog(/will have no message.*block an event store/, 'Use Next Sequence "backup"…');
     await prompts.answerDialog(/uses sequences 11 to \d+ again/, 'Roll Back');
     await prompts.type(/will lose 5 messages/, stream);
     await prompts.notification(/Rolled back ORDERS/);

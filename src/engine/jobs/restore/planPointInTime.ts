@@ -4,10 +4,11 @@ import { BackupError } from '../../errors';
 import type { MessageFilter, StreamConfig } from '../../model';
 import type { OperationContext } from '../run/operationContext';
 import { createSafetyBackup, type SafetyBackupRequest } from '../safety/createSafetyBackup';
-import { describeClientRestart } from '../server/clientRestart';
+import { clientRestartAdvice } from '../server/clientRestart';
 import { identifyServer, type KnownServer } from '../server/knownServer';
 import { withApi } from '../server/withApi';
 import { assertCanRollBack } from './assertCanRollBack';
+import { adviseStoppingClients } from './outlinePlan';
 import { planRestore } from './plan/planRestore';
 import { discardRestorePlan, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 import { DeclinedReplacementError, type ReplaceRequest } from './replace/replaceStream';
@@ -112,7 +113,9 @@ export async function planCut(
       ...describeDeletionGuards(upload.config),
       ...planned.warnings,
       ...(planned.expected.consumers > 0 ? [toDetail(redeliveryWarning)] : []),
-      describeClientRestart([planned]) ?? [],
+      adviseStoppingClients([planned]) ?? [],
+      // The result repeats this advice when it is due.
+      planned.consumersInUse === undefined ? [] : toDetail(clientRestartAdvice),
     ].flat();
     const isGrowing = replaces.state.lastSeq > (upload.rewritten?.original.lastSeq ?? 0n);
     const canReuseSequences = hasNote(planned, 'emptyEnd');

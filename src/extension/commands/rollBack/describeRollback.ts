@@ -46,5 +46,9 @@ function shorten(warning: PlanWarning): string | undefined {
   // The first sentence of the dialog counts the removed messages.
   if (kind === 'newerRemoved') return undefined;
   // The dialog has a button that chooses between these two effects.
-  return isShownInFull(kind) || kind === 'emptyEnd' || kind === 'reused' ? text : noteSummaries[kind];
+  if (kind === 'emptyEnd')
+    return t(
+      'The last sequence will have no message, which would block an event store. The next sequence "backup" avoids that.',
+    );
+  return isShownInFull(kind) || kind === 'reused' ? text : noteSummaries[kind];
 }

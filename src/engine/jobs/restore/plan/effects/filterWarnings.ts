@@ -42,7 +42,7 @@ export function describeFilterEffects(upload: PlannedUpload, isRollback = false)
           routine(
             `The sequences of dropped messages are not reused: new messages start at ${summary.lastSeq + 1n} or later.`,
           ),
-          ...describeConsumers(upload, rewritten),
+          ...describeConsumers(upload, rewritten).map(routine),
         ]),
     ...limit,
   ];
