@@ -35,6 +35,9 @@ describe('Removing a lost server in the workbench', () => {
     await vscode.collapseTreeRow('Contexts', /^shop/);
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
     await vscode.runContextMenuEntry('Recovery', /^shop/, 'Choose System Context…');
+    await vscode.quickPickRow('system').waitFor();
+    await vscode.screenshot('system-context-first');
+    assert.match(await vscode.quickInput.locator('.monaco-list-row[data-index="0"]').innerText(), /^\s*system/);
     await vscode.pickQuickPick('system');
     await vscode.clickRowButton('Recovery', /^shop/, 'Assess Recovery…');
     await vscode.treeRow('Recovery', /^PAIRunavailable, no quorum/);
@@ -60,8 +63,11 @@ describe('Removing a lost server in the workbench', () => {
     await vscode.typeInput('SAVED');
     await vscode.waitForNotification(/Restored SAVED into shop/);
 
-    await vscode.clickRowButton('Recovery', /^n3offline/, 'Remove Peer…');
+    // The lists of servers and of scopes have one choice each, and are skipped.
+    await vscode.runCommand('NATS JetStream: Remove Peer…');
+    await vscode.pickQuickPick('shop');
     await vscode.waitForDialog(/Remove n3 from the cluster\?.*1 stream may lose messages: UNSAVED/);
+    await vscode.screenshot('remove-only-choice');
     await vscode.answerDialog('Remove n3…');
     await vscode.typeInput('n3');
     await vscode.waitForInputPrompt(/How many streams/);
