@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { MsgHdrsImpl } from 'nats';
 import { finishRun } from '../../support/engine/engineRun';
 import { useBuckets } from '../../support/engine/useBuckets';
+import { eventually } from '../../support/eventually';
 import { eachCluster } from '../../support/servers/cluster';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { watchRequests } from '../../support/servers/watchRequests';
@@ -52,6 +54,19 @@ function defineTests(url: () => string, replicas: number): void {
     assert.equal((await planOf()).entries[0]?.action, 'reject');
     await restore(await plan(savedIn, bucket, ['a']));
     assert.equal(await getKey(bucket, 'a'), 'bad');
+  });
+
+  it('reports a key as not written if its header has a name that clients reject', async () => {
+    const { bucket, put } = await createBucket({});
+    // Unlike `set`, this does not validate the name.
+    const headers = MsgHdrsImpl.fromRecord({ Größe: ['1'] });
+    await withClient(url(), (nc) =>
+      eventually(() => nc.request(`$KV.${bucket.name}.odd`, 'good', { headers, timeout: 5000 })),
+    );
+    const source = await backUp(bucket);
+    await put('odd', 'bad');
+    const [{ outcome, error } = {}] = (await restore(await plan(source, bucket, ['odd']))).entries;
+    assert.deepEqual([outcome, error?.code], ['failed', 'invalidOption']);
   });
 
   it('gives each selected key its own result', async () => {

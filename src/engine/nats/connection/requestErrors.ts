@@ -48,6 +48,10 @@ export function toNatsError(error: unknown, operationLabel: string, connectionLo
       return new BackupError('connectionLost', `${operationLabel}: the connection was lost. Connect again.`, {
         cause: error,
       });
+    case NatsCode.BadHeader:
+      return new BackupError('invalidOption', `${operationLabel}: ${messageOf(error)}. Nothing was sent.`, {
+        cause: error,
+      });
     case NatsCode.MaxPayloadExceeded:
       return new BackupError(
         'limitExceeded',
