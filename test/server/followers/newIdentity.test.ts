@@ -66,7 +66,7 @@ describe(`a stream that sources an origin whose only server is lost, on nats-ser
     await eventually(() => withClient(url, (_, jsm) => jsm.getAccountInfo()));
 
     const replace = ['--existing', 'replace', '--confirm', 'ORDERS', '--config', JSON.stringify(placeOn('n1'))];
-    await tool.run(0, 'restore', '--stream', 'ORDERS', ...replace, '--yes');
+    await tool.run(0, 'restore', '--stream', 'ORDERS', ...replace, '--assume-lost', 'ORDERS', '--yes');
     assert.deepEqual(await publishAndCopy('after'), ['without an ID', 'before', 'after']);
   });
 });
