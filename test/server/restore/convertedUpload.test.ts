@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { AckPolicy, headers } from 'nats';
+import { AckPolicy, headers, type JetStreamManager, type NatsConnection } from 'nats';
 import { planRestore, restore } from '../../../src/engine';
 import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { useCleanUp } from '../../support/disk/cleanUp';
@@ -16,13 +16,14 @@ import {
   runBackup,
   runRestore,
 } from '../../support/engine/engineRun';
+import { planReplace, runReplace } from '../../support/engine/replaceRun';
 import { withFault } from '../../support/faults/withFault';
 import { startCluster } from '../../support/servers/cluster';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { startRelay, type Relay, type RelayOptions } from '../../support/servers/network/relay';
 import { streamFolderOf } from '../../support/servers/streamFolderOf';
 import { newestVersion as version } from '../../support/servers/tools';
-import { consume, createConsumer } from '../../support/streams/consumerClients';
+import { consume, createConsumer, readConsumer } from '../../support/streams/consumerClients';
 import { deleteStream, readStream, withClient } from '../../support/streams/sampleStreams';
 
 describe(`the restore of a large V2 archive on nats-server ${version}`, () => {
@@ -37,8 +38,8 @@ describe(`the restore of a large V2 archive on nats-server ${version}`, () => {
 
   afterEach(() => setKeyring(undefined));
 
-  async function start(config = ''): Promise<void> {
-    server = cleanUp(await startNatsServer({ version, config }), (each) => each.stop());
+  async function start(config = '', options = {}): Promise<void> {
+    server = cleanUp(await startNatsServer({ version, config, ...options }), (each) => each.stop());
     ({ url } = server);
   }
 
@@ -53,7 +54,7 @@ describe(`the restore of a large V2 archive on nats-server ${version}`, () => {
     );
   }
 
-  /** Creates ORDERS with messages of 64 KiB, a gap at each end and in between, and a consumer with a pending message that was deleted. */
+  /** Creates ORDERS with messages of 64 KiB, gaps at its start and in between, and a consumer with a pending message that was deleted. */
   async function createOrders(count = 80, pendingCount = 3): Promise<void> {
     await withClient(url, async (nc, jsm) => {
       await jsm.streams.add({ name: 'ORDERS', subjects: ['orders.>'] });
@@ -62,7 +63,7 @@ describe(`the restore of a large V2 archive on nats-server ${version}`, () => {
       await consume(url, 'ORDERS', 'billing', 5);
       const consumer = await nc.jetstream().consumers.get('ORDERS', 'billing');
       for (let pending = 0; pending < pendingCount; pending++) await consumer.next();
-      for (const seq of [1, 7, 40, count]) await jsm.streams.deleteMessage('ORDERS', seq);
+      for (const seq of [1, 7, 40, count - 1]) await jsm.streams.deleteMessage('ORDERS', seq);
     });
   }
 
@@ -146,6 +147,31 @@ describe(`the restore of a large V2 archive on nats-server ${version}`, () => {
     assert.deepEqual(formats, ['v2']);
   });
 
+  it('stays V2 if its last message was deleted, so that an encrypted store still finds messages by time @quick', async () => {
+    await start('', { encryption: { key: 'secret', cipher: 'chachapoly' } });
+    await createOrders();
+    await withClient(url, (_, jsm) => jsm.streams.deleteMessage('ORDERS', 80));
+    const source = await backUp();
+    await deleteStream(url, 'ORDERS');
+    await runRestore(await requestRestore(source));
+    const since = { deliver_policy: 'by_start_time', opt_start_time: '2020-01-01T00:00:00Z' };
+    await createConsumer(url, 'ORDERS', 'since', since);
+    assert.deepEqual([(await readConsumer(url, 'ORDERS', 'since')).num_pending, formats], [75, ['v2']]);
+  });
+
+  it('keeps the storage of a named memory consumer, so that its client can declare it again, also after a replace', async () => {
+    await start();
+    await createOrders();
+    const config = { name: 'cache', ack_policy: AckPolicy.Explicit, mem_storage: true, inactive_threshold: 3600e9 };
+    const declare = () => withClient(url, (_, jsm) => jsm.consumers.add('ORDERS', config));
+    await declare();
+    const source = await backUp();
+    await assertRestoredAs('v2', source);
+    await declare();
+    await runReplace(await planReplace(url, 'ORDERS', { source, safetyFolder: temp('safe') }));
+    await declare();
+  });
+
   it('stays V2 if a consumer starts after the last message', async () => {
     await start();
     await createOrders();
@@ -227,6 +253,25 @@ describe(`the restore of a large V2 archive on nats-server ${version}`, () => {
     const { result, plan } = await runRestore(await requestRestore(source));
     assert.deepEqual([plan.streams[0]?.fileTest, result.streams[0]?.outcome, formats], ['optional', 'failed', []]);
     assert.deepEqual((await readStream(url, 'ORDERS')).messages, original.messages);
+  });
+
+  it('keeps the files of a skipped stream if the backup is from another account of the running server @quick', async () => {
+    const account = (name: string) => `${name}: { jetstream: enabled, users: [{ user: ${name}, password: x }] }`;
+    await start(`accounts { ${account('A')}, ${account('B')} }\nno_auth_user: A`);
+    await createOrders();
+    const other = { user: 'B', pass: 'x' };
+    const fill = async (nc: NatsConnection, jsm: JetStreamManager) => {
+      await jsm.streams.add({ name: 'ORDERS' });
+      await nc.jetstream().publish('ORDERS', 'only copy');
+    };
+    await withClient(url, fill, other);
+    await server.end();
+    writeFileSync(join(server.storeDirectory, 'jetstream', 'B', 'streams', 'ORDERS', 'meta.sum'), 'wrong');
+    cleanUp(await server.restart(), (each) => each.stop());
+    const settings = { ...plainSettings(url), credentials: { user: 'B', password: 'x' } };
+    const { result } = await runRestore(restoreRequest(settings, await backUp()));
+    const kept = await withClient(url, (_, jsm) => jsm.streams.getMessage('ORDERS', { seq: 1 }), other);
+    assert.deepEqual([result.streams[0]?.outcome, kept.string()], ['failed', 'only copy']);
   });
 
   it('leaves nothing, and is not repeated, if the archive differs from the verified one @quick', async () => {

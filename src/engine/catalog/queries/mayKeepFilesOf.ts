@@ -1,6 +1,6 @@
 import type { Manifest } from '../../backupSet/manifest/manifest';
 import type { StreamInfo } from '../../model';
-import { decodeDeployment, mayBeSameDeployment, type Deployment } from '../judgement/deployment';
+import { decodeDeployment, hasOtherOwner, mayBeSameDeployment, type Deployment } from '../judgement/deployment';
 import { decodeSample } from '../streamSample';
 
 interface RestoredServer {
@@ -10,10 +10,15 @@ interface RestoredServer {
   streams: readonly StreamInfo[];
 }
 
-/** Returns whether the server has not restarted since it wrote a backup. It had loaded those streams, so a missing one was deleted. */
-export function isFromRunningServer(manifest: Manifest | undefined, server: RestoredServer): boolean {
+/**
+ * Returns whether the server has not restarted since it wrote a backup of this account. It had loaded those streams, so a missing one
+ * was deleted. `likely` means that the account of one side is unknown.
+ */
+export function isFromRunningServer(manifest: Manifest | undefined, server: RestoredServer): boolean | 'likely' {
+  const { deployment: live, isHandledLocally } = server;
   const origin = decodeDeployment(manifest?.verdict?.['deployment']);
-  return server.isHandledLocally && origin.serverId === server.deployment.serverId;
+  if (!isHandledLocally || origin.serverId !== live.serverId || hasOtherOwner(origin, live)) return false;
+  return (origin.owner !== undefined && live.owner !== undefined) || 'likely';
 }
 
 /**
@@ -28,7 +33,7 @@ export function mayKeepFilesOf(
   assumesSameServer: boolean,
 ): boolean {
   const { deployment: live, streams } = server;
-  if (manifest?.safety === 'delete' || isFromRunningServer(manifest, server)) return false;
+  if (manifest?.safety === 'delete' || isFromRunningServer(manifest, server) !== false) return false;
   if (manifest?.verdict === undefined) return true;
   const origin = decodeDeployment(manifest.verdict['deployment']);
   if (mayBeSameDeployment(origin, live) || origin.name === live.name) return true;

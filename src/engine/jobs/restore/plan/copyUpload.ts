@@ -34,7 +34,10 @@ export function isFasterAsV1(planned: UploadedStream): boolean {
   const hasLaterStart = summary.consumers.some((each) => configuredStartSequence(each.config) > summary.lastSeq + 1n);
   const addsMarkers = summary.expiring !== undefined && Number(config['subject_delete_marker_ttl']) > 0;
   if (convertible === undefined || conditions?.isUpdateDenied || hasLaterStart || addsMarkers) return false;
-  return hasEquivalentV1(planned);
+  // An encrypted store loses the time of an end marker, and may then find no message by its time.
+  const needsEndMarker = convertible.index.sections.at(-1)?.lastSeq !== summary.lastSeq;
+  // A client can also declare an ephemeral consumer by its name, which fails if its storage has changed.
+  return !needsEndMarker && !summary.consumers.some((each) => each.config.mem_storage) && hasEquivalentV1(planned);
 }
 
 /** Returns the changes that turn a V2 upload into V1. Without `keptCreated`, they give the stream a new identity, as V2 does. */

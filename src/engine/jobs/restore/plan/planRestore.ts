@@ -274,7 +274,7 @@ async function createPlan(
       listing,
       request,
     );
-    const loading = await planStoredFiles(api, probed, found, { ...request, manifest });
+    const loading = await planStoredFiles(api, probed, found, { ...request, ...owner, manifest });
     const mayHaveRemoteFollowers =
       account.domain !== undefined && (isOwnBackup || request.isRepair) && !request.followsDeletion;
     const refused = new Set([...run, ...loading].flatMap(({ name, action }) => (action === 'refused' ? name : [])));

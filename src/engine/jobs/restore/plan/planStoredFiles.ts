@@ -1,5 +1,6 @@
 /** A standalone server skips a stream that it cannot load at startup. The stream then looks missing, and a V1 upload deletes its files. */
 import type { Manifest } from '../../../backupSet/manifest/manifest';
+import type { Deployment } from '../../../catalog/judgement/deployment';
 import { isFromRunningServer, mayKeepFilesOf } from '../../../catalog/queries/mayKeepFilesOf';
 import { isBackupError } from '../../../errors';
 import type { StreamConfig, StreamListing } from '../../../model';
@@ -35,16 +36,17 @@ export async function planStoredFiles(
   { account, listing }: RestoreTarget,
   {
     manifest,
+    owner,
     followsDeletion,
     isTrial,
     isDrill,
     isRepair = false,
-  }: RestoreRequest & { manifest: Manifest | undefined },
+  }: RestoreRequest & { manifest: Manifest | undefined } & Pick<Deployment, 'owner'>,
 ): Promise<PlannedStream[]> {
   // A cluster keeps the assignment of a skipped stream, so that stream is never missing.
   if (api.clustered || followsDeletion || isTrial || isDrill) return streams;
   const server = {
-    deployment: identifyDeployment(api),
+    deployment: { ...identifyDeployment(api), ...(owner && { owner }) },
     isHandledLocally: api.isHandledLocally,
     streams: listing.streams,
   };
@@ -62,7 +64,7 @@ export async function planStoredFiles(
       .map(({ config }) => config.name);
     if (!isNeeded) {
       if (!isFasterAsV1({ ...planned, upload })) return planned;
-      if (renamedFrom === undefined && isFromRunningServer(manifest, server))
+      if (renamedFrom === undefined && isFromRunningServer(manifest, server) === true)
         return { ...planned, upload: withConditions(upload, { hasNoStoredFiles: true }) };
       // `mayKeepFiles` can be wrong about another server, so only the test allows a conversion. Speed justifies neither changing
       // a follower, nor showing a temporary stream to an application that waits for the real one.

@@ -45,7 +45,10 @@ export function describeRetentionLoss({ config, conditions }: PlannedUpload, los
 /** Returns what a stream loses if it is uploaded as V1. */
 export function describeConversion({ config, summary }: PlannedUpload): string[] {
   const isCompressed = (config['compression'] ?? 'none') !== 'none';
-  const inMemory = summary.consumers.filter((each) => each.config.mem_storage && each.config.durable_name);
+  // The client of an ordered consumer, which has no acknowledgments, creates another one.
+  const inMemory = summary.consumers.filter(
+    ({ config: each }) => each.mem_storage && (each.durable_name !== undefined || each.ack_policy !== 'none'),
+  );
   return [
     ...(isCompressed ? ['Its restored messages are stored uncompressed.'] : []),
     ...(inMemory.length > 0
