@@ -20,8 +20,8 @@ export function prepareProcess([command, ...args]: readonly string[]): WorkerThr
   setUserTerms({ options: flagsByOption });
   const threads = new WorkerThreads(workerFile);
   if (args.some((each) => /^--key(=|$)/.test(each))) {
-    // Keys need another thread than the spare one, whose young generation has grown by the time this thread's does.
-    limitHeapGrowth('--semi-space-growth-factor=1 --heap-growing-percent=25');
+    // Keys need another thread than the spare one, with a young generation that can grow.
+    limitHeapGrowth('--heap-growing-percent=25');
     return threads;
   }
   if ((command === 'backup' || command === 'restore' || command === 'verify') && !needsRelaunch())

@@ -4,7 +4,7 @@ import { Worker } from 'node:worker_threads';
  * Size limits of V8's young generation, in MB. By default it grows to well over 100 MB per thread, although a transfer's
  * allocations are all short-lived. The hundreds of requests that are in flight for the keys of a bucket outlive the small one.
  */
-const maxYoungGenerationMb = { small: 6, large: 48 };
+const maxYoungGenerationMb = { small: 6, large: 96 };
 
 export type YoungGeneration = keyof typeof maxYoungGenerationMb;
 
