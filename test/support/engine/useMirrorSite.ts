@@ -33,8 +33,9 @@ export function useMirrorSite(url: () => string) {
       await streams.create(origin);
       await site.addMirror(mirror, link);
       await streams.addConsumer('worker');
-      // A limit of the origin must not remove the backed-up messages before the mirror has copied them.
-      await site.awaitMirror(await streams.publish(saved));
+      const lastSaved = await streams.publish(saved);
+      // A limit of the origin must not remove the backed-up messages before the mirror has copied them. A later start skips them.
+      if (!('opt_start_seq' in link)) await site.awaitMirror(lastSaved);
       await streams.consume('worker');
       await site.backUpOrders();
       await site.awaitMirror(await streams.publish(gap));
