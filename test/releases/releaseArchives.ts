@@ -24,6 +24,7 @@ export const releaseCommits: readonly string[] = [
   '21d618f',
   'f40548a',
   '623722f',
+  '4eae597',
 ];
 
 export function archivePathOf(commit: string): string {

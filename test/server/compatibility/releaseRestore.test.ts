@@ -84,11 +84,13 @@ function streamOf(key: string): string {
   return key.split('/')[0] ?? key;
 }
 
-/** Creates the streams and consumers of an undo folder, each with a description that the undo must revert. */
+/** Creates the streams and consumers of an undo folder, each with the description that the release's apply wrote. */
 async function createChangedConfigurations(url: string, record: FixtureRecord, item: StoredItem): Promise<void> {
   const configOf = (key: string): object => ({
     ...record.configurations[key],
-    ...(item.configurations.includes(key) && { description: 'Changed' }),
+    ...(item.configurations.includes(key) && {
+      description: `Edited: ${String(record.configurations[key]?.['description'])}`,
+    }),
   });
   await withClient(url, async (_, jsm) => {
     for (const stream of new Set(item.configurations.map(streamOf))) await jsm.streams.add(configOf(stream));
