@@ -10,15 +10,15 @@ interface RestoredServer {
   streams: readonly StreamInfo[];
 }
 
-/**
- * Returns whether the server has not restarted since it wrote a backup of this account. It had loaded those streams, so a missing one
- * was deleted. `likely` means that the account of one side is unknown.
- */
-export function isFromRunningServer(manifest: Manifest | undefined, server: RestoredServer): boolean | 'likely' {
-  const { deployment: live, isHandledLocally } = server;
+/** Returns whether a backup is provably from this account of the running process, so that its missing streams were deleted, and not skipped. */
+export function hasLoadedStreamsOf(manifest: Manifest | undefined, server: RestoredServer): boolean {
   const origin = decodeDeployment(manifest?.verdict?.['deployment']);
-  if (!isHandledLocally || origin.serverId !== live.serverId || hasOtherOwner(origin, live)) return false;
-  return (origin.owner !== undefined && live.owner !== undefined) || 'likely';
+  return origin.owner !== undefined && server.deployment.owner !== undefined && isSameProcess(origin, server);
+}
+
+/** Counts an unknown account as the same one. */
+function isSameProcess(origin: Deployment, { deployment: live, isHandledLocally }: RestoredServer): boolean {
+  return isHandledLocally && origin.serverId === live.serverId && !hasOtherOwner(origin, live);
 }
 
 /**
@@ -33,9 +33,10 @@ export function mayKeepFilesOf(
   assumesSameServer: boolean,
 ): boolean {
   const { deployment: live, streams } = server;
-  if (manifest?.safety === 'delete' || isFromRunningServer(manifest, server) !== false) return false;
+  if (manifest?.safety === 'delete') return false;
   if (manifest?.verdict === undefined) return true;
   const origin = decodeDeployment(manifest.verdict['deployment']);
+  if (isSameProcess(origin, server)) return false;
   if (mayBeSameDeployment(origin, live) || origin.name === live.name) return true;
   // A server without a name has a new ID after its restart, so at another address only its streams identify it.
   if (![origin, live].every(({ name, serverId }) => name === serverId)) return false;

@@ -1,7 +1,7 @@
 /** A standalone server skips a stream that it cannot load at startup. The stream then looks missing, and a V1 upload deletes its files. */
 import type { Manifest } from '../../../backupSet/manifest/manifest';
 import type { Deployment } from '../../../catalog/judgement/deployment';
-import { isFromRunningServer, mayKeepFilesOf } from '../../../catalog/queries/mayKeepFilesOf';
+import { hasLoadedStreamsOf, mayKeepFilesOf } from '../../../catalog/queries/mayKeepFilesOf';
 import { isBackupError } from '../../../errors';
 import type { StreamConfig, StreamListing } from '../../../model';
 import { assertMayCreate, assertMayDeleteExisting, assertMayUpdate } from '../../../nats/api/dryRun';
@@ -64,7 +64,7 @@ export async function planStoredFiles(
       .map(({ config }) => config.name);
     if (!isNeeded) {
       if (!isFasterAsV1({ ...planned, upload })) return planned;
-      if (renamedFrom === undefined && isFromRunningServer(manifest, server) === true)
+      if (renamedFrom === undefined && hasLoadedStreamsOf(manifest, server))
         return { ...planned, upload: withConditions(upload, { hasNoStoredFiles: true }) };
       // `mayKeepFiles` can be wrong about another server, so only the test allows a conversion. Speed justifies neither changing
       // a follower, nor showing a temporary stream to an application that waits for the real one.
