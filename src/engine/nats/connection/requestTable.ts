@@ -4,7 +4,7 @@ import type { ServerRequest } from './serverRequest';
 
 /**
  * The requests of one client that wait for a reply. It replaces the client's `Map`, whose outgrown tables keep finished requests
- * alive until a full garbage collection. With a request for each key, that took a quarter of a restore's time.
+ * alive until a full garbage collection. A restore of keys sends a request for each.
  */
 export class RequestTable extends MuxSubscription {
   private readonly slots: (ServerRequest | undefined)[] = [];
