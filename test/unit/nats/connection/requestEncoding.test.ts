@@ -40,7 +40,8 @@ describe('RequestTable', () => {
       table.add(request);
       return request;
     };
-    const [first, second] = [add('first'), add('second')];
+    const first = add('first');
+    const second = add('second');
     first.cancel();
     const third = add('third');
     first.cancel();
