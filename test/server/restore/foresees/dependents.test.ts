@@ -98,6 +98,7 @@ eachServer('the restore of a followed stream with the sequences of its backup', 
       `MIRROR ${missedMessagesPattern(8)}`,
       `ODD_MIRROR ${missedMessagesPattern(7)}`,
       ...partsWarnings.map((text) => `PARTS ${text}`),
+      'Mirror MIRROR has 3 messages from after the backup',
     ];
     assert.equal(warnings.length, expected.length, warnings.join('\n'));
     for (const [index, text] of expected.entries()) assert.match(warnings[index] ?? '', new RegExp(`^${text}`));
