@@ -91,9 +91,10 @@ describe(`the message IDs of a stream that cannot be uploaded as V1 to nats-serv
     assert.ok(!(await isRecognized(site.url())));
   });
 
-  it('cause a warning in the result if the copy cannot be written', async () => {
+  it('are kept if only a temporary copy cannot be written', async () => {
     writeFileSync(site.tool.folder('file'), '');
     site.tool.env['TMPDIR'] = join(site.tool.folder('file'), 'temporary');
-    assert.match((await site.tool.run(0, 'restore', ...target(), '--yes')).out, warning);
+    assert.doesNotMatch((await site.tool.run(0, 'restore', ...target(), '--yes')).out, warning);
+    assert.ok(await isRecognized(site.url()));
   });
 });

@@ -61,6 +61,7 @@ export function withConversion(planned: UploadedStream): UploadedStream {
   const uncompressedBytes = summary.bytes + estimateGapBytes(summary);
   const predicted = { ...summary, format: 'v1' as const, consumers, uncompressedBytes };
   delete predicted.firstExpiryTime;
+  delete predicted.lastMessageIdTime;
   const converting = { ...planned, upload: { ...upload, conversion: { task, original: summary } } };
   return withContent(converting, { summary: predicted, state: source.state });
 }
