@@ -130,7 +130,7 @@ describe('WorkerPool @full', () => {
     await pool.run(createSmallTask('a', 1), noop);
     assert.deepEqual(
       workers.map(({ resourceLimits }) => resourceLimits?.maxYoungGenerationSizeMb),
-      [6, 48],
+      [6, 96],
     );
     await runtime.threads.takeSpare()?.terminate();
   });
