@@ -57,9 +57,9 @@ export async function planConsumerRestore(
   ctx: OperationContext,
 ): Promise<ConsumerRestorePlan> {
   const { until, source, renameTo: liveName = request.stream, startSequence = false } = request;
-  // A stream that a peer removal has resumed elects a leader first.
+  // A stream that a peer removal has resumed elects a leader first, which can take a second round.
   const retry = <T>(read: () => Promise<T>) =>
-    retryWhileUnavailable({ serverAwayMs: electionTimeoutMs }, `Stream ${liveName} is read`, ctx.emit, () => {
+    retryWhileUnavailable({ serverAwayMs: 2 * electionTimeoutMs }, `Stream ${liveName} is read`, ctx.emit, () => {
       throwIfAborted(ctx.signal, 'The plan');
       return read();
     });
