@@ -12,6 +12,7 @@ import {
 } from '../../../support/application/useSwapSite';
 import { numbered } from '../../../support/engine/useMergeSite';
 import { eventually } from '../../../support/eventually';
+import { checkClusterReady } from '../../../support/servers/cluster';
 import { buildDeniedUserConfig } from '../../../support/servers/limitedAccounts';
 import type { NatsServer } from '../../../support/servers/natsServer';
 import { newestV1Version, newestVersion } from '../../../support/servers/tools';
@@ -60,7 +61,8 @@ for (const version of [newestV1Version, newestVersion])
       assert.deepEqual([cluster?.leader, ...(cluster?.replicas ?? []).map(({ name }) => name)].sort(), ['n1', 'n2']);
       await publish(subject, newer);
       returned = await site.servers()[2]!.restart();
-      await eventually(() => withClient(returned!.url, (_, jsm) => jsm.streams.info('ORDERS')));
+      // The cluster places a replica on the server only after its first report.
+      await eventually(() => checkClusterReady([...site.servers().slice(0, 2), returned!]));
       const command = /jetstream-backup (apply .*)/.exec(out)?.[1] ?? assert.fail(out);
       await site.tool.run(0, ...command.split(' '), '--yes');
       await withClient(site.url(), async (nc, jsm) => {

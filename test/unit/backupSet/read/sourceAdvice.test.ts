@@ -21,7 +21,7 @@ describe('the advice for a source that is not a backup', () => {
   it("suggests --context for a context's folder, and for a location with other contexts", async () => {
     const context = dirname(await createSampleSet(temp('backups'), ['A']));
     await assert.rejects(inspectSource(context), /folder of a context.*2026-11-23T12-00-00Z.*--context/);
-    await assert.rejects(findNewestSet(context, 'local'), /Use --directory .*backups --context local/);
+    await assert.rejects(findNewestSet(context, 'local'), /Use --directory .*backups'? --context local/);
     await assert.rejects(findNewestSet(temp('backups'), 'prod'), /It has sets for local\. .*--context/);
   });
 
