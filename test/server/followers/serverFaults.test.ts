@@ -39,24 +39,32 @@ describe('the restore request for a replicated sourcing stream on nats-server 2.
     await withClient(site.url(), async (nc, jsm) => {
       await eventually(() => jsm.streams.add({ name: 'ORIGIN', num_replicas: 3 }));
       await eventually(() => nc.jetstream().publish('ORIGIN'));
-      slow.signal('SIGSTOP');
-      // The cluster chooses a server at random, and only that server replies.
-      let name = '';
-      for (let isAnswered = true; isAnswered;) {
-        name += 'S';
-        const config = { name, sources: [{ name: 'ORIGIN' }], num_replicas: 3, storage: 'file' };
-        const reply = nc.request(`$JS.API.STREAM.RESTORE.${name}`, JSON.stringify({ config }), { timeout: 15_000 });
-        // A running server can need an election first. The others can also confirm the empty stream.
-        isAnswered = await reply.then(
-          (each) => each.string().includes('deliver_subject'),
-          () => false,
-        );
-      }
       const quickly = await nc.jetstreamManager({ timeout: 2000 });
-      await eventually(async () => assert.equal((await quickly.streams.info(name)).state.messages, 1));
-      slow.signal('SIGCONT');
+      const hasCrashed = () => /panic: [^]*applyStreamEntries/.test(slow.log());
+      // The crash is a race in the server, which can also catch up instead.
+      for (let attempts = 1, name = ''; !hasCrashed(); attempts++) {
+        assert.ok(attempts <= 5, slow.log());
+        slow.signal('SIGSTOP');
+        // The cluster chooses a server at random, and only that server replies.
+        for (let isAnswered = true; isAnswered;) {
+          name += 'S';
+          const config = { name, sources: [{ name: 'ORIGIN' }], num_replicas: 3, storage: 'file' };
+          const reply = nc.request(`$JS.API.STREAM.RESTORE.${name}`, JSON.stringify({ config }), { timeout: 15_000 });
+          // A running server can need an election first. The others can also confirm the empty stream.
+          isAnswered = await reply.then(
+            (each) => each.string().includes('deliver_subject'),
+            () => false,
+          );
+        }
+        await eventually(async () => assert.equal((await quickly.streams.info(name)).state.messages, 1));
+        slow.signal('SIGCONT');
+        const hasCaughtUp = async () => {
+          const info = await quickly.streams.info(name);
+          return info.cluster?.replicas?.every(({ current }) => current);
+        };
+        await eventually(async () => assert.ok(hasCrashed() || (await hasCaughtUp())));
+      }
     });
-    await eventually(() => assert.match(slow.log(), /panic: [^]*applyStreamEntries/));
   });
 });
 

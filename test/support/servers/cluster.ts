@@ -119,7 +119,10 @@ function startMember(
 /**
  * Checks readiness by creating a stream with a replica on every server, which requires all servers and a meta leader.
  */
-export async function checkClusterReady(servers: readonly NatsServer[], { creds }: Pick<ClusterOptions, 'creds'> = {}): Promise<void> {
+export async function checkClusterReady(
+  servers: readonly NatsServer[],
+  { creds }: Pick<ClusterOptions, 'creds'> = {},
+): Promise<void> {
   const credentials = creds === undefined ? {} : { authenticator: credsAuthenticator(Buffer.from(creds)) };
   for (const [index, server] of servers.entries()) {
     const name = `PROBE-${index}`;

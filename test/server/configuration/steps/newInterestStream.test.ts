@@ -123,7 +123,8 @@ for (const { version, replicas } of targets) {
       const stream = write({ subjects: [name] });
       const declare = async () => {
         await requestApi(client, `STREAM.UPDATE.${name}`, stream);
-        await client.jetstream().publish(name);
+        // A cluster can confirm the update before the connected server knows the subject.
+        await eventually(() => client.jetstream().publish(name));
       };
       assert.match(await applyWithHold(3, declare), /may have discarded messages/);
     });
