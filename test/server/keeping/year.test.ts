@@ -98,7 +98,8 @@ describe('a year of an encrypted, incremental job to a bucket, managed as the ma
       assert.deepEqual(messages, stream === 'ORDERS' ? expected.get(basename(directory)) : invoices.messages);
     }
     await site.wipe();
-    await site.run(0, 'restore', '--directory', 'archive', '--identity', 'old.key', '--yes');
+    // The copy includes any record of the stream's deletion, and a deleted stream is restored only by name.
+    await site.run(0, 'restore', '--directory', 'archive', '--stream', 'INVOICES', '--identity', 'old.key', '--yes');
     assert.deepEqual(await readStream(site.url(), 'INVOICES'), invoices);
   });
 });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import type { NatsError } from 'nats';
 import { useConfigurationTool } from '../../support/cli/useConfigurationTool';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { eventually } from '../../support/eventually';
@@ -18,7 +19,7 @@ describe('a cluster without a leader', () => {
     await eventually(() =>
       assert.rejects(
         withClient(cluster.url, (_, jsm) => jsm.streams.list().next()),
-        /unavailable/,
+        (error: NatsError) => error.api_error?.err_code === 10008,
       ),
     );
     const runs = [start('apply', 'nats', '--yes'), start('backup', '--directory', 'backups')];
