@@ -55,7 +55,7 @@ describe("a team's configuration in a workspace with two roots", () => {
 
     const orders = stream('ORDERS', { subjects: ['orders', 'returns'] });
     write('shop/nats/orders.json', orders);
-    write('shop/nats/audit.json', stream('AUDIT', { max_age: 604_800_000 }));
+    write('shop/nats/audit.json', stream('AUDIT', { max_age: 604_800e9 }));
     await vscode.openContextMenu(
       vscode.page
         .locator('.explorer-folders-view .monaco-list-row')
@@ -63,7 +63,7 @@ describe("a team's configuration in a workspace with two roots", () => {
         .first(),
     );
     await vscode.chooseMenuEntry('Apply Configuration (Create or Update)…');
-    await applyAndCompare(stream('AUDIT', { max_age: 604_800_000 }), orders);
+    await applyAndCompare(stream('AUDIT', { max_age: 604_800e9 }), orders);
 
     write('shop/nats/mail.json', stream('MAIL'));
     await editWithoutSaving('invoices.json');
