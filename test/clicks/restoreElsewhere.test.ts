@@ -33,9 +33,9 @@ describe('drag and drop in the Contexts view', () => {
     // The first move starts the drag. The second one enters the target row.
     for (let move = 0; move < 2; move += 1) await target.hover();
     await vscode.page.mouse.up();
-    await vscode.review.waitFor(/Restore KV_CONF into lab/);
+    await vscode.review.waitFor(/Copy KV_CONF into lab/);
     await vscode.screenshot('copy-plan');
-    await vscode.review.press('Restore');
+    await vscode.review.press('Copy');
     await vscode.waitForNotification(
       /Restored KV_CONF into lab.* The restored state was read back and matches the backup/,
     );
