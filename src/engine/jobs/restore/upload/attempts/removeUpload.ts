@@ -110,7 +110,8 @@ export async function awaitEndOfRestore(
 ): Promise<void> {
   // A server does not recover an incomplete archive, so its size adds no time.
   const detector = new FinalStateDetector(mayBeHidden ? { ...summary, uncompressedBytes: 0 } : summary);
-  // A live stream may never stop changing. A closed V1 upload has such times too, and a cluster can create it just as its restore times out.
+  // A message that is newer than its stream shows that the stream is live, and it may never stop changing. A V1 upload keeps its
+  // creation time, so a closed one looks the same, although a cluster can create it just as its restore times out.
   const isLive = (info: StreamInfo) =>
     Date.parse(info.state.lastTime) > Date.parse(info.created) && !(api.clustered && isClosedUpload(info));
   await poll(() => api.findStream(config.name), {
