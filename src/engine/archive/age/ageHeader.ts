@@ -25,12 +25,20 @@ export interface FileKey {
  */
 export async function createFileKey(recipients: readonly (string | Recipient)[]): Promise<FileKey> {
   const { Encrypter } = await import('age-encryption');
+  const parser = new Encrypter();
   const encrypter = new Encrypter();
   let secret: Uint8Array = new Uint8Array(0);
-  // The library does not return the file key, but passes it to every recipient. This recipient adds nothing to the header.
-  encrypter.addRecipient({ wrapFileKey: (fileKey) => ((secret = fileKey), []) });
+  // The library shows the file key only to recipients, and refuses to mix a custom recipient with X25519 keys. So one
+  // recipient stands for all. The class of a parsed key is not exported, so they come from the list of another encrypter.
+  encrypter.addRecipient({
+    async wrapFileKey(fileKey) {
+      secret = fileKey;
+      const parsed = parser['recipients'] as Recipient[];
+      return (await Promise.all(parsed.map(async (each) => await each.wrapFileKey(fileKey)))).flat();
+    },
+  });
   try {
-    for (const recipient of recipients) encrypter.addRecipient(recipient);
+    for (const recipient of recipients) parser.addRecipient(recipient);
     const emptyFile = await encrypter.encrypt(new Uint8Array(0));
     return deriveKey(secret, emptyFile.subarray(0, -tagBytes));
   } catch (cause) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
-import { generateIdentity, identityToRecipient } from 'age-encryption';
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import {
   findPrintedCommand,
   listPrintedCommands,
@@ -68,7 +68,7 @@ describe('the safety backup before an update that deletes messages', () => {
     'private key': {
       exitCode: 1,
       cause: /requires its private key/,
-      args: async () => [...location, '--recipient', await identityToRecipient(await generateIdentity())],
+      args: async () => [...location, '--recipient', await identityToRecipient(await generateX25519Identity())],
     },
     'snapshot of a memory stream': {
       exitCode: 1,
@@ -108,7 +108,7 @@ describe('the safety backup before an update that deletes messages', () => {
   it('is encrypted in an undo too, because the printed command has the recipient', async () => {
     await withClient(server.url, (_, jsm) => jsm.streams.add({ ...orders, max_msgs: 5 }));
     write({ 'orders.json': orders });
-    const recipient = await identityToRecipient(await generateIdentity());
+    const recipient = await identityToRecipient(await generateX25519Identity());
     assert.match(findPrintedCommand(await apply(0, ...location, '--recipient', recipient)), new RegExp(recipient));
   });
 
