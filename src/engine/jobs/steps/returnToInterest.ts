@@ -7,15 +7,21 @@ import { serverCodes } from '../../nats/api/apiRequest';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
 import { inParallel } from '../../util/async/inParallel';
+import { poll } from '../../util/async/retry';
 import { joinFirstNames } from '../../util/text/format';
 import { retryRequest, retryUntilReply } from '../server/retryRequest';
-import { awaitSettled, uploadWait } from './awaitSettled';
+import { awaitSettled, pollIntervalMs, uploadWait } from './awaitSettled';
 import { deleteHolder, holderName, holdMessages, temporaryConsumerError } from './holdMessages';
 import { hasAllReplicas, type Group } from './replicaWatch';
 import { replicasOf, type StepResult } from './step';
 
 /** Number of updates after which a new consumer no longer causes another one. Readers can appear faster than they are replicated. */
 const maxRoundsForNewConsumers = 3;
+/**
+ * Time for which a declaration from before an update can still remove replicas. The cluster decides that at once, but first waits up
+ * to 2 seconds for the consumer's leader (`jsClusteredConsumerRequest`).
+ */
+const lateDeclarationMs = 3000;
 
 export interface InterestTarget {
   api: JetStreamApi;
@@ -104,7 +110,7 @@ class EphemeralConsumers {
     for (let round = 1; ; round += 1) {
       await send(config);
       // The stream already has its retention, so a failed reading must not report the opposite.
-      const short = await this.listShort(isKnown).catch(() => []);
+      const short = await this.watchForShort(known).catch(() => []);
       const isLast = round >= maxRoundsForNewConsumers && !(isHeld && short.some(isKnown));
       for (const { name } of isLast || !isHeld ? short : []) disturbed.add(name);
       if (isLast || short.length === 0) return describeDisturbed(stream, [...disturbed]);
@@ -149,16 +155,27 @@ class EphemeralConsumers {
     );
   }
 
-  /** Returns the consumers that have too few replicas. If there is none, waits until the replicas of the known and the scaled ones are current. */
-  private async listShort(isKnown: (consumer: ConsumerInfo) => boolean): Promise<ConsumerInfo[]> {
+  /** Repeats {@link listShort} until a `known` consumer is short, or no earlier declaration can take effect any more. */
+  private watchForShort(known: readonly string[]): Promise<ConsumerInfo[]> {
+    const replicated = [...new Set([...known, ...this.scaled])];
+    const end = performance.now() + (replicated.length > 0 ? lateDeclarationMs : 0);
+    let isLastReading = false;
+    const read = () => {
+      isLastReading = performance.now() >= end;
+      return this.listShort(replicated);
+    };
+    const isDone = (short: ConsumerInfo[]) => isLastReading || short.some(({ name }) => known.includes(name));
+    return poll(read, { delayMs: pollIntervalMs, isDone });
+  }
+
+  /** Returns the consumers that have too few replicas. If there is none, waits until the replicas of the `replicated` ones are current. */
+  private async listShort(replicated: readonly string[]): Promise<ConsumerInfo[]> {
     const { api, stream, signal, replicas } = this;
     const isShort = ({ cluster }: Partial<Group>) => cluster?.leader !== undefined && this.hasTooFewPeers(cluster);
     const listed = await this.list();
-    const consumers = listed.flatMap((each) =>
-      (isKnown(each) || this.scaled.has(each.name)) && !hasAllReplicas({ cluster: each.cluster, size: replicas })
-        ? each.name
-        : [],
-    );
+    // The listing lacks a consumer whose leader has not replied.
+    const clusters = new Map(listed.map(({ name, cluster }) => [name, cluster]));
+    const consumers = replicated.filter((name) => !hasAllReplicas({ cluster: clusters.get(name), size: replicas }));
     if (listed.some(isShort) || consumers.length === 0) return listed.filter(isShort);
     const stallTimeoutMs = ([, ...groups]: readonly Group[]) => (groups.some(isShort) ? 0 : uploadWait.stallTimeoutMs);
     await awaitSettled(api, stream, { ...uploadWait, until: 'consumers', consumers, signal, stallTimeoutMs });

@@ -6,7 +6,7 @@ import { backlog, describeServers, useSwapSite } from '../../../support/applicat
 import { eventually } from '../../../support/eventually';
 import { buildDeniedUserConfig } from '../../../support/servers/limitedAccounts';
 import { newestV1Version, newestVersion } from '../../../support/servers/tools';
-import { moveLeader } from '../../../support/streams/moveLeader';
+import { isolateLeader, moveLeader } from '../../../support/streams/moveLeader';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 const origin = { name: 'ORDERS' };
@@ -211,6 +211,36 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
       ).ended;
       assert.equal(code, 0, out);
       assert.doesNotMatch(out, /may skip/);
+      await assertKeepBacklog('named');
+    });
+
+    it(`gets all replicas if the cluster applies that declaration after the retention has changed${version === newestV1Version ? ' @quick' : ''}`, async () => {
+      let declared: Promise<void> | undefined;
+      const declareSlowly = (onSent: () => void) =>
+        withClient(site.url(), async (nc, jsm) => {
+          // The cluster first asks the consumer's leader. 2.10 asks under a wrong name, so it always waits for its timeout.
+          const leader = version === '2.10.29' ? undefined : await isolateLeader(nc, site.servers(), 'ORDERS', 'named');
+          leader?.signal('SIGSTOP');
+          try {
+            const body = JSON.stringify({ stream_name: 'ORDERS', config: named });
+            const reply = nc.request('$JS.API.CONSUMER.CREATE.ORDERS.named', body, { timeout: 30_000 });
+            await jsm.streams.info('ORDERS').finally(onSent);
+            await eventually(async () =>
+              assert.equal((await jsm.streams.info('ORDERS')).config.retention, RetentionPolicy.Interest),
+            );
+            leader?.signal('SIGCONT');
+            await reply;
+          } finally {
+            leader?.signal('SIGCONT');
+          }
+        });
+      const { code, out } = await site.startHeld(restore, (step) =>
+        step === 'before the retention is set back'
+          ? new Promise<void>((resolve) => void (declared = declareSlowly(resolve)).catch(resolve))
+          : undefined,
+      ).ended;
+      await declared;
+      assert.equal(code, 0, out);
       await assertKeepBacklog('named');
     });
 
