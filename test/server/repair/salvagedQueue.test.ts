@@ -33,7 +33,7 @@ for (const version of [newestV1Version, newestVersion])
     }
 
     for (const isUsed of [false, true])
-      it(`closes the loss of a ${isUsed ? 'recreated' : 'missing'} queue${version === newestVersion ? ' @quick' : ''}`, async () => {
+      it(`closes the loss of a ${isUsed ? 'recreated' : 'missing'} queue${version === newestVersion && !isUsed ? ' @quick' : ''}`, async () => {
         await createQueue(20);
         await site.run(0, 'backup');
         await consume(site.url(), 'JOBS', 'worker', 20);

@@ -129,7 +129,7 @@ describe('the plan of a test run', () => {
     assert.deepEqual(await select('--full', 'server'), [true, true, true]);
   });
 
-  it('verifies every release in the quick tier, and restores only the oldest and the newest', async () => {
+  it('verifies every release in the quick tier, and restores only the oldest and the newest @full', async () => {
     const { listTests } = await scriptModule<typeof ListTests>('testRun/listTests.mjs');
     const [job] = await plan('server/compatibility');
     const titles = (await listTests('server/compatibility')).map(({ fullTitle }) => fullTitle);
