@@ -24,6 +24,7 @@ export const swapSteps = {
   'in the middle of the upload': /PUB \$JS\.SNAPSHOT\.RESTORE\.ORDERS\.\S+ \S+ 0\r\n/,
   'directly after the upload': /stream_create_response[^\n]*"name": ?"ORDERS"/,
   'before the retention is set back': /STREAM\.UPDATE\.ORDERS (?=[^]*"mirror")[^]*"retention":"interest"/,
+  'after the first listing under interest retention': /consumer_list_response/,
   'before the hold': /CONSUMER\.CREATE\.ORDERS [^]*_JETSTREAM_BACKUP_HOLD/,
   'before the hold is released': /CONSUMER\.DELETE\.ORDERS\._JETSTREAM_BACKUP_HOLD/,
   'before the sweep': /CONSUMER\.DURABLE\.CREATE\.ORDERS\._JETSTREAM_BACKUP_SWEEP/,
@@ -43,6 +44,7 @@ const predecessors: Partial<Record<SwapStep, SwapStep>> = {
   'during the safety backup': 'before the pause',
   'in the middle of the upload': 'before the upload',
   'before the retention is set back': 'directly after the upload',
+  'after the first listing under interest retention': 'before the retention is set back',
   'before the comparison': 'before the upload',
   'before the opening': 'before the upload',
 };

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import type { ClusterInfo, NatsConnection } from 'nats';
 import { eventually } from '../eventually';
-import type { NatsServer } from '../servers/natsServer';
 
 /** Time after which a stalled replica has repeated its catch-up request, which it does every 5 s (`processCatchupSnapshot`). */
 const catchUpGraceMs = 6000;
@@ -37,31 +36,4 @@ export async function moveLeader(nc: NatsConnection, kind: 'STREAM' | 'CONSUMER'
     await request('LEADER.STEPDOWN');
     assert.fail(`${before.leader} still leads ${name}`);
   });
-}
-
-/**
- * Moves a consumer's leader to a server that leads neither its stream nor the cluster, and is not the first one. Returns that
- * server. Needs nats-server 2.11 or later.
- */
-export async function isolateLeader(
-  nc: NatsConnection,
-  servers: readonly NatsServer[],
-  stream: string,
-  consumer: string,
-): Promise<NatsServer> {
-  const leadsCluster = (server: NatsServer) => /Self is new JetStream cluster metadata leader/.test(server.log());
-  const idle = servers.findLastIndex((server, index) => index > 0 && !leadsCluster(server));
-  const leaders = [
-    ['STREAM', stream, 'n1'],
-    ['CONSUMER', `${stream}.${consumer}`, `n${idle + 1}`],
-  ];
-  for (const [kind, name, preferred] of leaders)
-    await eventually(async () => {
-      const request = (action: string, body = '') =>
-        nc.request(`$JS.API.${kind}.${action}.${name}`, body, { timeout: 2000 });
-      if ((await request('INFO')).json<{ cluster?: ClusterInfo }>().cluster?.leader === preferred) return;
-      await request('LEADER.STEPDOWN', JSON.stringify({ placement: { preferred } }));
-      assert.fail(`${preferred} does not lead ${name} yet`);
-    });
-  return servers[idle] ?? assert.fail('Each server has led the cluster');
 }

@@ -6,8 +6,9 @@ import { backlog, useSwapSite } from '../../../support/application/useSwapSite';
 import { eventually } from '../../../support/eventually';
 import { buildDeniedUserConfig } from '../../../support/servers/limitedAccounts';
 import { newestV1Version } from '../../../support/servers/tools';
-import { isolateLeader, moveLeader } from '../../../support/streams/moveLeader';
+import { moveLeader } from '../../../support/streams/moveLeader';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
+import { waitTimeoutMs } from '../../../support/waitTimeout';
 
 for (const version of ['2.10.29', '2.12.15', newestV1Version])
   describe(`a named consumer that is declared while its interest mirror has limits retention on nats-server ${version} @versions`, () => {
@@ -86,35 +87,37 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
       await assertKeepBacklog('named');
     });
 
-    it(`gets all replicas if the cluster applies that declaration after the retention has changed${version === newestV1Version ? ' @quick' : ''}`, async () => {
-      let declared: Promise<void> | undefined;
-      const declareSlowly = (onSent: () => void) =>
+    // 2.10 asks the consumer's leader under a wrong name, so it always waits for its timeout. Later versions rarely do.
+    if (version === '2.10.29')
+      it('gets all replicas if the cluster applies that declaration after the retention has changed', () =>
         withClient(site.url(), async (nc, jsm) => {
-          // The cluster first asks the consumer's leader. 2.10 asks under a wrong name, so it always waits for its timeout.
-          const leader = version === '2.10.29' ? undefined : await isolateLeader(nc, site.servers(), 'ORDERS', 'named');
-          leader?.signal('SIGSTOP');
-          try {
+          let reply: Promise<unknown> | undefined;
+          const { code, out } = await site.startHeld(restore, (step) => {
+            if (step !== 'before the retention is set back') return undefined;
             const body = JSON.stringify({ stream_name: 'ORDERS', config: named });
-            const reply = nc.request('$JS.API.CONSUMER.CREATE.ORDERS.named', body, { timeout: 30_000 });
-            await jsm.streams.info('ORDERS').finally(onSent);
-            await eventually(async () =>
-              assert.equal((await jsm.streams.info('ORDERS')).config.retention, RetentionPolicy.Interest),
-            );
-            leader?.signal('SIGCONT');
-            await reply;
-          } finally {
-            leader?.signal('SIGCONT');
-          }
-        });
-      const { code, out } = await site.startHeld(restore, (step) =>
-        step === 'before the retention is set back'
-          ? new Promise<void>((resolve) => void (declared = declareSlowly(resolve)).catch(resolve))
-          : undefined,
-      ).ended;
-      await (declared ?? assert.fail(out));
-      assert.equal(code, 0, out);
-      await assertKeepBacklog('named');
-    });
+            reply = nc.request('$JS.API.CONSUMER.CREATE.ORDERS.named', body, { timeout: waitTimeoutMs });
+            return jsm.streams.info('ORDERS');
+          }).ended;
+          await (reply ?? assert.fail(out));
+          assert.equal(code, 0, out);
+          await assertKeepBacklog('named');
+        }));
+
+    if (version === newestV1Version)
+      it('gets all replicas if it loses them after the first check under interest retention @quick', async () => {
+        const declareLate = () =>
+          withClient(site.url(), async (_, jsm) => {
+            await jsm.streams.update('ORDERS', { retention: RetentionPolicy.Limits } as object);
+            await declare();
+            await jsm.streams.update('ORDERS', { retention: RetentionPolicy.Interest } as object);
+          });
+        const late = 'after the first listing under interest retention';
+        const { reached, ended } = site.startHeld(restore, (step) => (step === late ? declareLate() : undefined));
+        const { code, out } = await ended;
+        assert.equal(code, 0, out);
+        assert.ok(reached.has(late), out);
+        await assertKeepBacklog('named');
+      });
 
     it('gets all replicas from the resolution of a killed restore', async () => {
       await site.kill(restore, 'directly after the upload');
