@@ -70,7 +70,11 @@ for (const version of ['2.12.15', newestV1Version, newestVersion])
 
           it(`loses no acknowledged message with num_replicas ${replicas} and ${format} archives`, async () => {
             const names = await withNatsServer({ version: source }, async ({ url }) => {
-              const streams = kinds.map((kind) => ({ ...kind, otherConsumers: replicas > 1 ? 0 : 5 }));
+              // A slow 2.12 server can lose its election for an open upload and crash. See knownFaults.json.
+              const canBeOpen = version !== '2.12.15' || replicas === 1;
+              const streams = kinds
+                .filter(({ retention }) => canBeOpen || retention === RetentionPolicy.Interest)
+                .map((kind) => ({ ...kind, otherConsumers: replicas > 1 ? 0 : 5 }));
               const created = await createStreams(url, size > 1 ? [...streams, ...clusterKinds] : streams);
               await site.tool.run(0, 'backup', '--server', url, ...site.location());
               return created;
