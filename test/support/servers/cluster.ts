@@ -70,7 +70,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
     await eventually(() => checkClusterReady(servers, options));
     return { name, version: options.version, servers, url: servers[0]?.url ?? '', addServer, stop };
   } catch (error) {
-    // The failure report includes only the logs of running servers.
+    // The failure report includes no log of a server that was stopped.
     const logs = servers.map((server, index) => `Log of n${index + 1}:\n${server.log()}`);
     await stop();
     throw new Error(`The cluster did not become ready: ${String(error)}\n${logs.join('\n')}`, { cause: error });

@@ -135,18 +135,17 @@ async function startOnPort(options: NatsServerOptions, clientPort: number): Prom
   child.stdout.on('data', (chunk: Buffer) => output.push(chunk.toString()));
   child.stderr.on('data', (chunk: Buffer) => output.push(chunk.toString()));
   const log = () => output.join('');
+  let unregister = () => {};
   const stop = async () => {
+    unregister();
     await endProcess(child);
     rmSync(folder, { recursive: true, force: true });
   };
   try {
     const port = await waitForPort(child, join(folder, `${basename(binary)}_${child.pid}.ports`), log);
     serversByPort.set(port, { version: options.version, storeDirectory });
-    const unregister = reportOnFailure(`nats-server ${options.version} at ${port}`, () => recentLogProblems(log()));
-    child.once('exit', () => {
-      serversByPort.delete(port);
-      unregister();
-    });
+    unregister = reportOnFailure(`nats-server ${options.version} at ${port}`, () => recentLogProblems(log()));
+    child.once('exit', () => serversByPort.delete(port));
     const signal = (name: NodeJS.Signals) => void child.kill(name);
     const url = `nats://127.0.0.1:${port}`;
     const pid = child.pid ?? 0;
@@ -182,10 +181,10 @@ export async function withNatsServer<T>(
   }
 }
 
-/** Returns the last warning, error and fatal lines of a server log. */
+/** Returns the last warning, error and fatal lines of a server log, and the start of any panic. */
 function recentLogProblems(log: string): string {
   const lines = log.split('\n').filter((line) => /\[(WRN|ERR|FTL)\]/.test(line));
-  return lines.slice(-8).join('\n');
+  return [...lines.slice(-8), ...(/^panic: (?:.*\n){1,16}/m.exec(log) ?? [])].join('\n');
 }
 
 async function waitForPort(child: ChildProcess, portsFile: string, log: () => string): Promise<number> {
