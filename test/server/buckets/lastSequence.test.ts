@@ -3,7 +3,6 @@ import { DiscardPolicy, type KV, type StreamConfig } from 'nats';
 import { readFollower } from '../../support/application/followers';
 import { useApplicationTool } from '../../support/application/useApplicationTool';
 import { useCleanUp } from '../../support/disk/cleanUp';
-import { eventually } from '../../support/eventually';
 import { eachCluster } from '../../support/servers/cluster';
 import { eachServer } from '../../support/servers/eachServer';
 import { startNatsServer } from '../../support/servers/natsServer';
@@ -20,9 +19,7 @@ function useStateBucket(url: () => string, replicas = 1) {
     withClient(url(), async (nc) => body(await nc.jetstream().views.kv('STATE', { replicas })));
   const put = (...pairs: string[]) =>
     withBucket(async (kv) => {
-      // A cluster can confirm a bucket before the connected server knows its subjects.
-      for (const [key = '', value = ''] of pairs.map((pair) => pair.split('=')))
-        await eventually(() => kv.put(key, value));
+      for (const [key = '', value = ''] of pairs.map((pair) => pair.split('='))) await kv.put(key, value);
     });
   return {
     tool,

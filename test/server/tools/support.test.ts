@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { connect } from 'nats';
+import { useCleanUp } from '../../support/disk/cleanUp';
+import { startCluster } from '../../support/servers/cluster';
 import { eachServer } from '../../support/servers/eachServer';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
+import { startRelay } from '../../support/servers/network/relay';
+import { newestVersion } from '../../support/servers/tools';
+import { withClient } from '../../support/streams/sampleStreams';
 
 eachServer('the test support', (server, version) => {
   it('starts a real server of the requested version', async () => {
@@ -13,5 +18,27 @@ eachServer('the test support', (server, version) => {
   it('runs the real NATS CLI against the server', async () => {
     const printed = await runNatsCliOrThrow(['--server', server().url, 'stream', 'list', '--names']);
     assert.equal(printed.trim(), '');
+  });
+});
+
+describe(`a test client in a cluster of nats-server ${newestVersion}`, () => {
+  const cleanUp = useCleanUp();
+
+  it('can publish to a new stream whose subject reaches the connected server late', async () => {
+    const late = (bytes: Buffer) => (/RS\+ \S+ LATE/.test(bytes.toString('latin1')) ? 500 : 0);
+    const routeVia = async (target: string) =>
+      new URL(cleanUp(await startRelay({ target, late }), (each) => each.cut()).url).host;
+    const options = {
+      version: newestVersion,
+      size: 2,
+      config: (server: string) => `server_tags: [${server}]`,
+      routeVia,
+    };
+    const { url, name } = cleanUp(await startCluster(options), (each) => each.stop());
+
+    await withClient(url, async (nc, jsm) => {
+      await jsm.streams.add({ name: 'LATE', placement: { cluster: name, tags: ['n2'] } });
+      assert.equal((await nc.jetstream().publish('LATE')).seq, 1);
+    });
   });
 });

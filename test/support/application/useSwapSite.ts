@@ -129,9 +129,7 @@ export function useSwapSite(
       await withClient(servers.url, async (nc, jsm) => {
         const js = nc.jetstream();
         await jsm.streams.add({ ...stream });
-        // A cluster can confirm a stream before the connected server knows its subjects.
-        for (const payload of history.slice(0, 10))
-          await eventually(() => js.publish('ORDERS.old', payload, { msgID: payload }));
+        for (const payload of history.slice(0, 10)) await js.publish('ORDERS.old', payload, { msgID: payload });
         await jsm.consumers.add('ORDERS', { ...consumer });
         for (const payload of history.slice(10)) await js.publish('ORDERS.old', payload);
         const worker = await js.consumers.get('ORDERS', 'worker');

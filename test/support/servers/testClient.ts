@@ -1,6 +1,7 @@
 import { connect, NatsError, type ConnectionOptions, type JetStreamManager, type NatsConnection } from 'nats';
 import { setTimeout as delay } from 'node:timers/promises';
 import { waitForStoreCleanup } from './natsServer';
+import { guardAgainstSubjectRace } from './newSubjects';
 import { waitTimeoutMs } from '../waitTimeout';
 
 /** Request timeout in milliseconds. A cluster never replies to a request that arrives while it has no leader. */
@@ -14,12 +15,13 @@ const storeFailureText = 'error creating store for stream';
 
 /**
  * Connects a client for test setup and assertions. It uses long timeouts for busy servers instead of the library's 5 s.
- * It also works around a race: a server confirms a stream deletion before the folder is removed, and rejects the name
- * until then.
+ * It also works around two races: that of {@link guardAgainstSubjectRace}, and a server that confirms a stream deletion
+ * before the folder is removed, and rejects the name until then.
  */
 export async function connectTestClient(options: ConnectionOptions): Promise<NatsConnection> {
   // A reconnect that reaches a stopping server can hang until this timeout, so it must be shorter than a test's wait.
   const nc = await connect({ timeout: requestTimeoutMs, ...options });
+  guardAgainstSubjectRace(nc);
   const jetstream = nc.jetstream.bind(nc);
   const manager = nc.jetstreamManager.bind(nc);
   nc.jetstream = (overrides) => jetstream({ timeout: requestTimeoutMs, ...overrides });
