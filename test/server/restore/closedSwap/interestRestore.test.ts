@@ -5,7 +5,7 @@ import type { BackupResult } from '../../../../src/engine';
 import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
 import { restore } from '../../../../src/engine/jobs/restore/restore';
-import { drainConsumer } from '../../../support/application/checkAftermath';
+import { drainBacklog, drainConsumer } from '../../../support/application/checkAftermath';
 import { backlog, describeServers, useSwapSite, type SwapStep } from '../../../support/application/useSwapSite';
 import { createContext, plainSettings, restoreRequest } from '../../../support/engine/engineRun';
 import { eventually } from '../../../support/eventually';
@@ -67,7 +67,7 @@ for (const [version, replicas] of [
         await site.kill(['restore'], step);
         await site.run(0, 'restore');
         await site.assertOpen();
-        assert.deepEqual(await drainConsumer(site.url(), 'ORDERS', 'worker'), backlog);
+        assert.deepEqual(await drainBacklog(site.url(), 'ORDERS', 'worker', backlog.length), backlog);
       });
   });
 
@@ -202,7 +202,7 @@ describe(`a plain restore of an interest stream with a memory consumer on a clus
     assert.deepEqual((await findOperations(site.tool.folder('sets'))).operations, []);
     assert.match((await site.run(0, 'restore')).out, /uploaded with retention limits/);
     await site.assertOpen();
-    assert.deepEqual(await drainConsumer(site.url(), 'ORDERS', 'worker'), backlog);
+    assert.deepEqual(await drainBacklog(site.url(), 'ORDERS', 'worker', backlog.length), backlog);
   });
 
   it('keeps its retention if the user could not set a temporary one back', async () => {

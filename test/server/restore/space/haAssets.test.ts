@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { drainConsumer } from '../../../support/application/checkAftermath';
+import { drainBacklog } from '../../../support/application/checkAftermath';
 import { backlog, describeServers, useSwapSite } from '../../../support/application/useSwapSite';
 import { eventually } from '../../../support/eventually';
 import { newestV1Version, newestVersion } from '../../../support/servers/tools';
@@ -40,7 +40,7 @@ describe(`a replace at max_ha_assets on ${describeServers(newestVersion, 3)} @ve
     await fillCluster(site);
     await site.run(0, ...replaceCommand);
     await site.assertOpen();
-    assert.deepEqual(await drainConsumer(site.url(), 'ORDERS', 'worker'), backlog);
+    assert.deepEqual(await drainBacklog(site.url(), 'ORDERS', 'worker', backlog.length), backlog);
   });
 });
 
