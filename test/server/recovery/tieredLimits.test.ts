@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { connect, credsAuthenticator, type StreamInfo } from 'nats';
+import { credsAuthenticator, type StreamInfo } from 'nats';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTool } from '../../support/engine/useTool';
 import { eventually } from '../../support/eventually';
 import type { Assessed } from '../../support/incidents/lostServerSite';
 import { startCluster } from '../../support/servers/cluster';
 import { createOperatorSetup, type TieredLimits } from '../../support/servers/operator';
+import { connectTestClient } from '../../support/servers/testClient';
 import { natsServerVersions } from '../../support/servers/tools';
 import { requestApi } from '../../support/streams/consumerClients';
 import { writeContextFiles } from '../../support/vscode/contextFiles';
@@ -33,7 +34,7 @@ for (const version of natsServerVersions.slice(-2)) {
       const config = (server: string) => `server_tags: [${server}]\n${operator.config}`;
       const cluster = cleanUp(await startCluster({ version, config, creds }), (each) => each.stop());
       const options = { servers: cluster.url, authenticator: credsAuthenticator(Buffer.from(creds)) };
-      const client = cleanUp(await connect(options), (each) => each.close());
+      const client = cleanUp(await connectTestClient(options), (each) => each.close());
       writeFileSync(folder('app.creds'), creds);
       writeContextFiles(folder(), { prod: { url: cluster.url, creds: folder('app.creds') } });
       const request = <Reply>(subject: string, body?: object) =>

@@ -36,8 +36,11 @@ describe(`a test client in a cluster of nats-server ${newestVersion}`, () => {
     };
     const { url, name } = cleanUp(await startCluster(options), (each) => each.stop());
 
-    await withClient(url, async (nc, jsm) => {
-      await jsm.streams.add({ name: 'LATE', placement: { cluster: name, tags: ['n2'] } });
+    const placement = { cluster: name, tags: ['n2'] };
+    await withClient(url, async (nc) => {
+      // The tool also creates streams on a connection of its own.
+      const other = cleanUp(await connect({ servers: url }), (each) => each.close());
+      await (await other.jetstreamManager()).streams.add({ name: 'LATE', placement });
       assert.equal((await nc.jetstream().publish('LATE')).seq, 1);
     });
   });

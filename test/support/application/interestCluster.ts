@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { connect, type ClusterInfo, type NatsConnection, type StreamInfo, type StreamState } from 'nats';
+import type { ClusterInfo, NatsConnection, StreamInfo, StreamState } from 'nats';
 import { eventually } from '../eventually';
 import { AccountCluster, type AccountClusterOptions } from '../servers/accountCluster';
 import type { NatsServer } from '../servers/natsServer';
+import { connectTestClient } from '../servers/testClient';
 import { requestApi } from '../streams/consumerClients';
 
 const reportSubject = '$SYS.REQ.SERVER.PING.JSZ';
@@ -40,8 +41,8 @@ export class InterestCluster {
     const servers = accounts.cluster.url;
     return new InterestCluster(
       accounts,
-      await connect({ servers }),
-      await connect({ servers, user: 'sys', pass: 'sys' }),
+      await connectTestClient({ servers }),
+      await connectTestClient({ servers, user: 'sys', pass: 'sys' }),
     );
   }
 

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { connect, type NatsConnection } from 'nats';
+import type { NatsConnection } from 'nats';
 import { serverRules } from '../../../../src/engine/nats/api/serverRules';
 import { ChangingApplication, type Commit } from '../../../support/application/changingApplication';
 import { rejectionsOf, useConfigurationRuns } from '../../../support/engine/configurationRun';
 import { plainSettings } from '../../../support/engine/engineRun';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
+import { connectTestClient } from '../../../support/servers/testClient';
 import { natsServerVersions } from '../../../support/servers/tools';
 
 /** The server places a consumer at random, and only one that is not on the remaining server is at risk. */
@@ -16,7 +17,7 @@ for (const version of natsServerVersions.slice(-2)) {
     let client: NatsConnection;
     before(async () => {
       cluster = await startCluster({ version, config: (name) => `server_tags: [${name}]` });
-      client = await connect({ servers: cluster.url });
+      client = await connectTestClient({ servers: cluster.url });
     });
     const runs = useConfigurationRuns(() => plainSettings(cluster.url));
     after(async () => {

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import { connect, type ConsumerInfo, type NatsConnection, type StreamInfo } from 'nats';
+import type { ConsumerInfo, NatsConnection, StreamInfo } from 'nats';
 import { createsConsumer, runWithHold } from '../../../support/cli/runWithHold';
 import { useConfigurationTool } from '../../../support/cli/useConfigurationTool';
 import { eventually } from '../../../support/eventually';
 import { startCluster } from '../../../support/servers/cluster';
 import { createReservedAccount } from '../../../support/servers/limitedAccounts';
 import { startNatsServer } from '../../../support/servers/natsServer';
+import { connectTestClient } from '../../../support/servers/testClient';
 import { natsServerVersions, newestVersion } from '../../../support/servers/tools';
 import { requestApi } from '../../../support/streams/consumerClients';
 
@@ -25,9 +26,11 @@ for (const { version, replicas } of targets) {
     let name: string;
     before(async () => {
       server = await (replicas === 1 ? startNatsServer({ version }) : startCluster({ version }));
-      client = await connect({ servers: server.url });
+      client = await connectTestClient({ servers: server.url });
       await requestApi(client, 'STREAM.CREATE.ORIGIN', { name: 'ORIGIN', subjects: ['origin.*'] });
-      for (let index = 0; index < 1000; index += 1) client.publish(index < 50 ? 'origin.needed' : 'origin.other');
+      // A plain publish is dropped until the connected server knows the subject.
+      await client.jetstream().publish('origin.needed');
+      for (let index = 1; index < 1000; index += 1) client.publish(index < 50 ? 'origin.needed' : 'origin.other');
       await eventually(async () => assert.equal((await readStream('ORIGIN')).state.messages, 1000));
     });
     beforeEach(() => {
@@ -123,8 +126,7 @@ for (const { version, replicas } of targets) {
       const stream = write({ subjects: [name] });
       const declare = async () => {
         await requestApi(client, `STREAM.UPDATE.${name}`, stream);
-        // A cluster can confirm the update before the connected server knows the subject.
-        await eventually(() => client.jetstream().publish(name));
+        await client.jetstream().publish(name);
       };
       assert.match(await applyWithHold(3, declare), /may have discarded messages/);
     });
@@ -136,7 +138,7 @@ describe('a new interest mirror with a filtered consumer, in an account that req
 
   it('is refused unless its origin fits, and the advised applies keep its backlog', async () => {
     const server = await startNatsServer({ version: newestVersion, ...createReservedAccount(1e7, 1) });
-    const client = await connect({ servers: server.url });
+    const client = await connectTestClient({ servers: server.url });
     const write = (fields: object) =>
       tool.write({
         'stream_M.json': { name: 'M', mirror: { name: 'ORIGIN' }, retention: 'interest', max_bytes: 9000, ...fields },

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { connect, type NatsConnection, type StreamInfo } from 'nats';
+import type { NatsConnection, StreamInfo } from 'nats';
 import { applyConfiguration } from '../../../../src/engine/jobs/recreate/configurationOperations';
 import { isSent } from '../../../../src/engine/jobs/configuration/plan/plan';
 import { planStreamChange } from '../../../../src/engine/jobs/configuration/plan/planStreamChange';
@@ -9,6 +9,7 @@ import { useConfigurationTool } from '../../../support/cli/useConfigurationTool'
 import { rejectionsOf, useConfigurationRuns } from '../../../support/engine/configurationRun';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
+import { connectTestClient } from '../../../support/servers/testClient';
 import { newestVersion } from '../../../support/servers/tools';
 import { watchRequests } from '../../../support/servers/watchRequests';
 import { requestApi } from '../../../support/streams/consumerClients';
@@ -22,7 +23,7 @@ describe('an update that can give an interest stream new replicas', () => {
       size: 2,
       config: (server) => `server_tags: [a, b, ${server}]`,
     });
-    nc = await connect({ servers: cluster.url });
+    nc = await connectTestClient({ servers: cluster.url });
   });
   const settings = () => plainSettings(cluster.url);
   const runs = useConfigurationRuns(settings);

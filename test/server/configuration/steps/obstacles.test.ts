@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { connect, type NatsConnection } from 'nats';
+import type { NatsConnection } from 'nats';
 import { applyConfiguration, planConfiguration } from '../../../../src/engine/jobs/recreate/configurationOperations';
 import { assessApply } from '../../../../src/engine/jobs/configuration/assessConfiguration';
 import type { ConfigurationPlan } from '../../../../src/engine/jobs/configuration/plan/plan';
@@ -10,6 +10,7 @@ import { rejectionsOf, useConfigurationRuns } from '../../../support/engine/conf
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
 import { startRelay } from '../../../support/servers/network/relay';
+import { connectTestClient } from '../../../support/servers/testClient';
 import { newestVersion } from '../../../support/servers/tools';
 import { watchRequests } from '../../../support/servers/watchRequests';
 
@@ -25,7 +26,7 @@ describe('the steps of an apply @quick', () => {
   let client: NatsConnection;
   before(async () => {
     cluster = await startCluster({ version: newestVersion, size: 2, config: `server_tags: [a]\n${accounts}` });
-    client = await connect({ servers: cluster.url });
+    client = await connectTestClient({ servers: cluster.url });
   });
   const settingsOf = (user: string, url = cluster.url) => ({
     ...plainSettings(url),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { connect, type NatsConnection } from 'nats';
+import type { NatsConnection } from 'nats';
 import { effectiveFiltersOf, hasWrongReplicas } from '../../../../src/engine/config/fields/consumerSettings';
 import { listNamesToConfirm } from '../../../../src/engine/jobs/configuration/plan/confirmations';
 import { serverRules } from '../../../../src/engine/nats/api/serverRules';
@@ -10,6 +10,7 @@ import { eventually } from '../../../support/eventually';
 import { SeededRandom, testSeed } from '../../../support/mutation/seededRandom';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
 import { publishSubjectsOf } from '../../../support/servers/documentedRoles';
+import { connectTestClient } from '../../../support/servers/testClient';
 import { natsServerVersions } from '../../../support/servers/tools';
 
 const streamCount = 20;
@@ -99,7 +100,7 @@ for (const version of natsServerVersions.slice(-2)) {
         size: 5,
         config: (name) => `server_tags: [${serverTags[name]}]\n${accounts}`,
       });
-      client = await connect({ servers: cluster.url });
+      client = await connectTestClient({ servers: cluster.url });
     });
     const runs = useConfigurationRuns(() => ({
       ...plainSettings(cluster.url),

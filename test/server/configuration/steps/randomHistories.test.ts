@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { connect, RequestStrategy, type NatsConnection, type StreamInfo } from 'nats';
+import { RequestStrategy, type NatsConnection, type StreamInfo } from 'nats';
 import { listNamesToConfirm } from '../../../../src/engine/jobs/configuration/plan/confirmations';
 import type { StreamConfig } from '../../../../src/engine/model';
 import { rejectionsOf, useConfigurationRuns } from '../../../support/engine/configurationRun';
@@ -7,6 +7,7 @@ import { plainSettings } from '../../../support/engine/engineRun';
 import { eventually } from '../../../support/eventually';
 import { SeededRandom, testSeed } from '../../../support/mutation/seededRandom';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
+import { connectTestClient } from '../../../support/servers/testClient';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { requestApi } from '../../../support/streams/consumerClients';
 
@@ -43,8 +44,8 @@ for (const version of natsServerVersions.slice(-2)) {
         size: 5,
         config: (name) => `server_tags: [${serverTags[name]}]\n${accounts}`,
       });
-      client = await connect({ servers: cluster.url });
-      system = await connect({ servers: cluster.url, user: 'sys', pass: 'sys' });
+      client = await connectTestClient({ servers: cluster.url });
+      system = await connectTestClient({ servers: cluster.url, user: 'sys', pass: 'sys' });
     });
     const runs = useConfigurationRuns(() => plainSettings(cluster.url));
     after(async () => {

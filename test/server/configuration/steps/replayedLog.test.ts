@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { connect, type ConsumerInfo, type NatsConnection, type StreamInfo } from 'nats';
+import type { ConsumerInfo, NatsConnection, StreamInfo } from 'nats';
 import { findPrintedCommand, useConfigurationTool } from '../../../support/cli/useConfigurationTool';
 import { eventually } from '../../../support/eventually';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
+import { connectTestClient } from '../../../support/servers/testClient';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { requestApi } from '../../../support/streams/consumerClients';
 
@@ -22,7 +23,7 @@ for (const version of natsServerVersions.slice(-2)) {
         size: 4,
         config: (server) => `server_tags: [${server < 'n3' ? 'left' : 'right'}]`,
       });
-      client = await connect({ servers: cluster.url });
+      client = await connectTestClient({ servers: cluster.url });
     });
     after(async () => {
       await client.close();

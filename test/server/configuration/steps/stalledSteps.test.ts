@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { connect, type NatsConnection, type StreamInfo } from 'nats';
+import type { NatsConnection, StreamInfo } from 'nats';
 import { findPrintedCommand, useConfigurationTool } from '../../../support/cli/useConfigurationTool';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
 import { newestVersion } from '../../../support/servers/tools';
 import { eventually } from '../../../support/eventually';
+import { connectTestClient } from '../../../support/servers/testClient';
 import { requestApi } from '../../../support/streams/consumerClients';
 
 describe('steps that stall on a server which the plan did not know to be down', () => {
@@ -12,7 +13,7 @@ describe('steps that stall on a server which the plan did not know to be down', 
   let client: NatsConnection;
   before(async () => {
     cluster = await startCluster({ version: newestVersion, config: (name) => `server_tags: [${name}, all]` });
-    client = await connect({ servers: cluster.url });
+    client = await connectTestClient({ servers: cluster.url });
   });
   after(async () => {
     await client.close();
