@@ -56,12 +56,15 @@ function shiftBoundary(record: BlockRecord, random: SeededRandom): void {
   }
 }
 
+/** Returns no records if an earlier mutation has broken the lengths of one. */
 function parseRecords(block: Buffer): BlockRecord[] {
   const records: BlockRecord[] = [];
   for (let at = 0; at < block.length;) {
+    if (at + 22 > block.length) return [];
     const lengthField = block.readUInt32LE(at);
     const end = at + (lengthField % headersFlag);
     let position = at + 22 + block.readUInt16LE(at + 20);
+    if (position + 8 > end || end > block.length) return [];
     const subject = block.subarray(at + 22, position);
     let headers: Buffer | undefined;
     if (lengthField >= headersFlag) {
