@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { DeliverPolicy, RetentionPolicy } from 'nats';
-import { drainBacklog } from '../../../support/application/checkAftermath';
+import { drainBacklog, drainConsumer } from '../../../support/application/checkAftermath';
 import { backlog, describeServers, mergeCommand, useSwapSite } from '../../../support/application/useSwapSite';
 import { buildDeniedUserConfig } from '../../../support/servers/limitedAccounts';
 import { newestV1Version, newestVersion } from '../../../support/servers/tools';
@@ -31,7 +31,7 @@ describe('the swap of an interest stream that nats-server 2.9.10 cannot close', 
     await site.loseBacklog(...interest);
     await withClient(site.url(), (nc) => nc.jetstream().publish('ORDERS.late', 'late'));
     await site.run(0, 'restore', '--existing', 'replace');
-    assert.deepEqual(await drainBacklog(site.url(), 'ORDERS', 'worker', backlog.length), backlog);
+    assert.deepEqual(await drainConsumer(site.url(), 'ORDERS', 'worker'), backlog);
   });
 });
 
