@@ -6,6 +6,7 @@ import type { ConsumerConfig, ConsumerInfo, StreamConfig } from '../../model';
 import { serverCodes } from '../../nats/api/apiRequest';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
+import { neverAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
 import { poll } from '../../util/async/retry';
 import { joinFirstNames } from '../../util/text/format';
@@ -69,7 +70,7 @@ export function holdError(stream: string, cause: unknown): BackupError {
   return temporaryConsumerError(stream, `protects the backlog of ${stream} while its retention changes`, cause);
 }
 
-/** The consumers of a replicated stream that have no durable name. */
+/** The consumers of a replicated stream that have no durable name. Their requests ignore a cancellation, which would leave temporary values. */
 class EphemeralConsumers {
   private readonly stream: string;
   private readonly replicas: number;
@@ -86,9 +87,9 @@ class EphemeralConsumers {
   }
 
   async list(): Promise<ConsumerInfo[]> {
-    const { api, stream, signal } = this;
+    const { api, stream } = this;
     const read = () => orDenial(api.listConsumers(stream));
-    const listed = await retryRequest(api.connection, `Reading stream ${stream}`, signal, read);
+    const listed = await retryRequest(api.connection, `Reading stream ${stream}`, neverAborted, read);
     return isBackupError(listed) ? [] : listed.filter(({ config }) => config.durable_name === undefined);
   }
 
@@ -109,9 +110,9 @@ class EphemeralConsumers {
     if (known.length > 0) await replicate(relax);
     for (let round = 1; ; round += 1) {
       await send(config);
-      // The stream already has its retention, so a failed reading must not report the opposite.
-      const short = await this.watchForShort(known).catch(() => []);
-      const isLast = round >= maxRoundsForNewConsumers && !(isHeld && short.some(isKnown));
+      const repeatsForAny = round < maxRoundsForNewConsumers;
+      const short = await this.watchForShort(known, (consumer) => repeatsForAny || isKnown(consumer));
+      const isLast = !repeatsForAny && !(isHeld && short.some(isKnown));
       for (const { name } of isLast || !isHeld ? short : []) disturbed.add(name);
       if (isLast || short.length === 0) return describeDisturbed(stream, [...disturbed]);
       await relax();
@@ -126,8 +127,9 @@ class EphemeralConsumers {
 
   /** Gives the marked consumers their own `num_replicas` again, and returns the advice for those that keep the temporary one. */
   async unsetReplicas(): Promise<string[]> {
-    const failed: string[] = [];
-    await inParallel(await this.list().catch(() => []), maxConcurrentApiRequests, (consumer) =>
+    const listed = await this.list().catch(() => undefined);
+    const failed = listed ? [] : [...this.scaled];
+    await inParallel(listed ?? [], maxConcurrentApiRequests, (consumer) =>
       this.unset(consumer).catch(() => failed.push(consumer.name)),
     );
     if (failed.length === 0) return [];
@@ -155,31 +157,38 @@ class EphemeralConsumers {
     );
   }
 
-  /** Repeats {@link listShort} until a `known` consumer is short, or no earlier declaration can take effect any more. */
-  private watchForShort(known: readonly string[]): Promise<ConsumerInfo[]> {
+  /**
+   * Returns the consumers that have too few replicas, once no earlier declaration can take effect any more, or as soon as one of
+   * them `isUrgent`. If there is none, waits until the replicas of the known and the scaled ones are current.
+   */
+  private async watchForShort(
+    known: readonly string[],
+    isUrgent: (consumer: ConsumerInfo) => boolean,
+  ): Promise<ConsumerInfo[]> {
+    const { api, stream, signal, replicas } = this;
     const replicated = [...new Set([...known, ...this.scaled])];
     const end = performance.now() + (replicated.length > 0 ? lateDeclarationMs : 0);
-    let isLastReading = false;
-    const read = () => {
-      isLastReading = performance.now() >= end;
-      return this.listShort(replicated);
-    };
-    const isDone = (short: ConsumerInfo[]) => isLastReading || short.some(({ name }) => known.includes(name));
-    return poll(read, { delayMs: pollIntervalMs, isDone });
-  }
-
-  /** Returns the consumers that have too few replicas. If there is none, waits until the replicas of the `replicated` ones are current. */
-  private async listShort(replicated: readonly string[]): Promise<ConsumerInfo[]> {
-    const { api, stream, signal, replicas } = this;
     const isShort = ({ cluster }: Partial<Group>) => cluster?.leader !== undefined && this.hasTooFewPeers(cluster);
-    const listed = await this.list();
-    // The listing lacks a consumer whose leader has not replied.
-    const clusters = new Map(listed.map(({ name, cluster }) => [name, cluster]));
-    const consumers = replicated.filter((name) => !hasAllReplicas({ cluster: clusters.get(name), size: replicas }));
-    if (listed.some(isShort) || consumers.length === 0) return listed.filter(isShort);
-    const stallTimeoutMs = ([, ...groups]: readonly Group[]) => (groups.some(isShort) ? 0 : uploadWait.stallTimeoutMs);
-    await awaitSettled(api, stream, { ...uploadWait, until: 'consumers', consumers, signal, stallTimeoutMs });
-    return (await this.list()).filter(isShort);
+    let listed: ConsumerInfo[] = [];
+    const read = async () => {
+      const isLate = performance.now() >= end;
+      listed = await this.list();
+      return isLate || listed.filter(isShort).some(isUrgent);
+    };
+    try {
+      await poll(read, { delayMs: pollIntervalMs, isDone: Boolean });
+      // The listing lacks a consumer whose leader has not replied.
+      const clusters = new Map(listed.map(({ name, cluster }) => [name, cluster]));
+      const consumers = replicated.filter((name) => !hasAllReplicas({ cluster: clusters.get(name), size: replicas }));
+      if (listed.some(isShort) || consumers.length === 0) return listed.filter(isShort);
+      const stallTimeoutMs = ([, ...groups]: readonly Group[]) =>
+        groups.some(isShort) ? 0 : uploadWait.stallTimeoutMs;
+      await awaitSettled(api, stream, { ...uploadWait, until: 'consumers', consumers, signal, stallTimeoutMs });
+      await read();
+    } catch {
+      // The stream already has its retention, so a failed reading must not report the opposite.
+    }
+    return listed.filter(isShort);
   }
 
   private hasTooFewPeers(cluster: Group['cluster']): boolean {
@@ -189,10 +198,15 @@ class EphemeralConsumers {
   /** Changes fields of a consumer, unless it has expired or was deleted. */
   private async update({ name, config }: ConsumerInfo, changes: ConsumerConfig | undefined): Promise<void> {
     if (changes === undefined) return;
-    const { api, stream, signal } = this;
+    const { api, stream } = this;
     // The configuration of an ephemeral consumer may lack its name.
     const send = () => api.updateConsumer(stream, withoutServerMetadata({ ...config, name, ...changes }));
-    const rejection = await retryUntilReply(api.connection, `Updating consumer ${name} of ${stream}`, signal, send);
+    const rejection = await retryUntilReply(
+      api.connection,
+      `Updating consumer ${name} of ${stream}`,
+      neverAborted,
+      send,
+    );
     if (rejection && rejection.serverCode !== serverCodes.consumerDoesNotExist) throw rejection;
   }
 }
