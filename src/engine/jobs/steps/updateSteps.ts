@@ -209,7 +209,12 @@ export class UpdateSteps {
     else if (!startsInterest) steps.push({ kind: 'stream', purpose: 'finish', config: wanted });
     else {
       const protects = change.hasEphemeralConsumers && change.canHold && endangersEphemeralConsumers(wanted, change);
-      steps.push({ kind: 'stream', purpose: 'interest', config: wanted, ...(protects && { protectsConsumers: true }) });
+      // The protection takes seconds, and a subject that moves between two streams must not wait for it.
+      const isSplit = protects && (gainsInput(this.config, wanted) || gainsInput(wanted, this.config));
+      this.take(['retention']);
+      const config = isSplit ? this.configToSend() : wanted;
+      steps.push({ kind: 'stream', purpose: 'interest', config, ...(protects && { protectsConsumers: true }) });
+      if (isSplit) steps.push({ kind: 'stream', purpose: 'finish', config: wanted });
       if (change.clustered && replicasOf(wanted) > 1) steps.push({ kind: 'wait' });
     }
   }
@@ -217,7 +222,11 @@ export class UpdateSteps {
   /** Adds a request that gives some fields their wanted value. */
   private send(purpose: UpdatePurpose, fields: readonly string[]): void {
     this.take(fields);
-    this.steps.push({ kind: 'stream', purpose, config: this.isMarked ? this.mark(this.temporary) : this.config });
+    this.steps.push({ kind: 'stream', purpose, config: this.configToSend() });
+  }
+
+  private configToSend(): StreamConfig {
+    return this.isMarked ? this.mark(this.temporary) : this.config;
   }
 
   /** Gives some fields their wanted value in the next request. */

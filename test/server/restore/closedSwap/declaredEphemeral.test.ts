@@ -104,7 +104,7 @@ for (const version of ['2.10.29', '2.12.15', newestV1Version])
         }));
 
     if (version === newestV1Version)
-      it('gets all replicas if it loses them after the first check under interest retention @quick', async () => {
+      it('gets all replicas if it loses them after the first check under interest retention', async () => {
         const declareLate = () =>
           withClient(site.url(), async (_, jsm) => {
             await jsm.streams.update('ORDERS', { retention: RetentionPolicy.Limits } as object);

@@ -96,6 +96,7 @@ const cases: Record<string, Case> = {
   'A move with the end of interest retention': update(interest, { placement, retention: 'limits' }),
   'The same with a new size limit': update(interest, { placement, retention: 'limits', ...limit }),
   'The start of interest retention, with an ephemeral consumer': update(plain, { retention: 'interest' }, ephemeral),
+  'The same with another subject': update(plain, { retention: 'interest', subjects: ['b'] }, ephemeral),
   'An upload with a temporary limit': upload({ ...single, max_msg_size: 5 }, { max_msg_size: 9 }),
   'An upload with temporary retention': upload(single, { retention: 'limits' }),
   'The same with all replicas': upload(interest, { retention: 'limits' }),

@@ -94,11 +94,11 @@ export class StreamRun {
       const recreationError = this.run.recreations.get(own);
       if (recreationError !== undefined) throw recreationError;
       const last = this.steps.findLast(({ kind }) => kind === 'stream');
+      const [first] = this.steps;
       // The protection of consumers has several requests, and hides the messages that they would delete.
-      if (this.steps[0] !== last || (last?.kind === 'stream' && last.protectsConsumers)) {
-        await this.run.slots.run(() => this.assertCanFinish(own));
-        this.hasBegun = this.steps[0] === last;
-      }
+      const isProtected = first?.kind === 'stream' && first.protectsConsumers === true;
+      if (first !== last || isProtected) await this.run.slots.run(() => this.assertCanFinish(own));
+      this.hasBegun = isProtected;
       while (this.steps[0] !== last) {
         await this.runNextStep();
         this.assertHasInterest(own);
